@@ -48,7 +48,7 @@ export const compareCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'all copies match each other and the metadata',
-    1: 'copies differ or need settling, a change was interrupted, there is nothing to compare, or the metadata or a replica was not given',
+    1: 'copies differ or need settling, a change was interrupted, a stray or moved file may have records, there is nothing to compare, or the metadata or a replica was not given',
     2: 'invalid input, or node names that appear in no replica set',
     3: 'a copy could not be read, or a host could not be reached',
     4: 'unknown log directory format',

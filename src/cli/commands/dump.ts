@@ -91,7 +91,7 @@ export const dumpCommand: CommandSpec<typeof OPTIONS> = {
     0: 'all matching records are shown, or none match',
     1:
       'records may be missing from the output: a file is corrupt or lacks records (with --limit, only what is read ' +
-      'before the limit counts), files are not contiguous, or a folder was not read or fully searched',
+      'before the limit counts), files are not contiguous, a change was interrupted, or a folder was not read or fully searched',
     2: 'invalid input',
     3: 'a file could not be read, or a host could not be reached',
     4: 'unknown log directory format, or a batch from a newer server',

@@ -67,7 +67,7 @@ export const inspectCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every file is clean or has a blank tail, apart from offsets that its seal declares lost',
-    1: 'a torn write, corruption (rot), a bad or stale index, wrong offsets, gaps, or a folder that was not read or fully searched',
+    1: 'a torn write, corruption (rot), a bad or stale index, wrong offsets, gaps, an interrupted change, or a folder that was not read or fully searched',
     2: 'invalid input',
     3: 'a file or directory could not be read, or a host could not be reached',
     4: 'unknown log directory format, or a batch from a newer server',

@@ -43,7 +43,7 @@ export const reindexCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'every index is valid or was rebuilt',
-    1: 'a dry run found indexes to rebuild, records are corrupt, or a folder was not read or fully searched',
+    1: 'a dry run found indexes to rebuild, records are corrupt, a change was interrupted, or a folder was not read or fully searched',
     2: 'invalid input',
     3: 'I/O or system error',
     4: 'refused: a file is open or the log directory is locked',

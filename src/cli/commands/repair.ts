@@ -107,8 +107,8 @@ export const repairCommand: CommandSpec<typeof OPTIONS> = {
   exitCodes: {
     0: 'every copy is intact or was repaired',
     1:
-      'a dry run found copies to repair; copies are incomplete, conflicting or unsettled; or ' +
-      'the metadata is stale',
+      'a dry run found copies to repair; copies are incomplete, conflicting or unsettled; ' +
+      'a stray or moved file may have records; or the metadata is stale',
     2: 'invalid input',
     3: 'I/O or system error',
     4:

@@ -75,7 +75,7 @@ export const salvageCommand: CommandSpec<typeof OPTIONS> = {
   ],
   exitCodes: {
     0: 'the source was intact (with --to-offset: the exported range was intact)',
-    1: 'some records were corrupt, out of sequence or missing; the rest were written',
+    1: 'some records were corrupt, out of sequence or missing, a change was interrupted, or a folder was not read; the intact records were written',
     2: 'invalid input',
     3: 'reading or writing failed: no output is left behind',
     4: '--out already exists or is inside a log directory, or the log directory format is unknown',

@@ -1,3 +1,4 @@
+import { isInterruption } from '../../engine/copies/interrupted-copy.js';
 import { addTo } from '../../basics/lists.js';
 import type { ComparisonEnd } from '../../operations/compare/compare.js';
 import { BY_RANGES, notKnownSentences } from '../../policy/segment/findings/segments.js';
@@ -168,7 +169,7 @@ function reasons(
     replacements.length > 0 ||
     COMPARE_VERDICTS.some((one) => !passes(one) && summary.verdicts[one] > 0);
   const total = count(summary.segments, 'segment');
-  const interrupted = errors.filter(({ code }) => code === 'EUNFINISHED').length;
+  const interrupted = errors.filter(isInterruption).length;
   const unread = errors.length - interrupted;
   const failures = [
     ...(summary.control === 'unavailable' ? ['no metadata'] : []),

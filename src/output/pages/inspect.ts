@@ -196,7 +196,7 @@ function errorClauses(errors: InspectionEnd['errors']): string {
   const marked = errors.filter(isInterruption).length;
   const unread = errors.length - marked;
   return [
-    marked > 0 ? `; ${count(marked, 'copy has', 'copies have')} an unfinished change` : '',
+    marked > 0 ? `; ${count(marked, 'interrupted change')}` : '',
     unread > 0 ? `; ${count(unread, 'path was', 'paths were')} not inspected` : '',
   ].join('');
 }

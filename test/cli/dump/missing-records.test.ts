@@ -1,4 +1,4 @@
-/* `dump` reports the records that a file lacks although all its frames are valid. */
+/* `dump` and `salvage` report the records that a file lacks although all its frames are valid. */
 import { rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -89,6 +89,17 @@ test('accepts a dump that reaches its limit before the missing records', async (
   const copy = writeCopy({ ...sealedLog(0, frames(0, 3)), ...manifest(5) });
   expect((await runInProcess(['dump', copy, '--limit', '3'])).exitCode).toBe(0);
   expect((await runInProcess(['dump', copy, '--limit', '4'])).exitCode).toBe(1);
+});
+
+test('salvage reports a lost end, unless the range ends before it', async () => {
+  const copy = writeCopy({ ...sealedLog(0, frames(0, 3)), ...manifest(5) });
+  const salvage = (...options: string[]) =>
+    runInProcess(['salvage', copy, '--out', '-', '--format', 'ndjson', ...options]);
+
+  const { exitCode, stderr } = await salvage();
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining('offsets 3 to 4')]);
+  expect((await salvage('--to-offset', '2')).exitCode).toBe(0);
+  expect((await salvage('--to-offset', '3')).exitCode).toBe(1);
 });
 
 test('ignores the manifest of an unsealed file, which is only a cache', async () => {

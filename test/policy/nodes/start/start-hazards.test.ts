@@ -3,10 +3,12 @@ import type { ListedSegment } from '../../../../src/control-plane/listed-segment
 import { rangeKey } from '../../../../src/format/layout/names.js';
 import type { UnreadLog } from '../../../../src/policy/nodes/start/assess-volumes.js';
 import {
+  logsContinuing,
   nestedLog,
   rangeEndsOf,
   type RangeEnd,
 } from '../../../../src/policy/nodes/start/moved-logs.js';
+import { logName } from '../../../helpers/clusters/log-files.js';
 import {
   startHazards,
   type HazardFacts,
@@ -155,3 +157,20 @@ describe('the end of a range', () => {
     expect(rangeEndsOf(snapshot, new Map())).toEqual([]);
   });
 });
+
+test.each<[string, string, bigint | null, bigint | null, boolean]>([
+  ['at the end of the copies', `moved/${logName(25)}`, 20n, 25n, true],
+  ['at that end, without metadata', `moved/${logName(25)}`, null, 25n, true],
+  ['with earlier offsets', `saved/${logName(24)}`, 20n, 25n, false],
+  ['after a gap', `moved/${logName(26)}`, 20n, 25n, false],
+  ['of a segment without records', `moved/${logName(26)}`, 20n, null, true],
+  ['before the start of a segment without records', `saved/${logName(19)}`, 20n, null, false],
+  ['of another segment', `u-r0-s0/${logName(25)}`, 20n, 25n, false],
+])(
+  'decides whether a segment continues in a nested file %s',
+  (_, file, startOffset, nextOffset, isMoved) => {
+    const nested = nestedLog('n1', 'log/t-r0-s1', file);
+    const moved = logsContinuing({ segment: 't-r0-s1', startOffset, nextOffset }, nested);
+    expect(moved.map(({ path }) => path)).toEqual(isMoved ? [`log/t-r0-s1/${file}`] : []);
+  },
+);
