@@ -20,6 +20,12 @@ export interface Segment {
   readonly length: number | null;
   /** By default, just after the records were written. */
   readonly sealedAt?: number;
+  /** For the snapshot, which by default has no such time. */
+  readonly openedAt?: number;
+  /** By default, the size of its records. */
+  readonly byteSize?: number;
+  /** The hosts, starting with the primary. By default, all hosts. */
+  readonly replicas?: readonly string[];
 }
 
 export const GROUP = 'malachi_log';
@@ -54,23 +60,26 @@ export function corrupt(log: Buffer): Buffer {
   return Buffer.from(log).fill('X', at, at + 1);
 }
 
-/** Every host has a replica of every segment. */
 export function metadataText(
   hosts: readonly string[],
   segments: readonly Segment[],
   isHeld: boolean,
 ): string {
-  const replicas = hosts.map(nodeOf);
-  const entries = segments.map(({ seq, start, length, sealedAt = TIME }) => ({
-    seq,
-    state: length === null ? 'active' : 'sealed',
-    start_offset: start,
-    length,
-    byte_size: length === null ? null : length * FRAME_BYTES,
-    sealed_at: length === null ? null : sealedAt,
-    primary: replicas[0],
-    replica_set: replicas,
-  }));
+  const entries = segments.map((segment) => {
+    const { seq, start, length, byteSize, sealedAt = TIME, replicas = hosts } = segment;
+    const nodes = replicas.map(nodeOf);
+    return {
+      seq,
+      state: length === null ? 'active' : 'sealed',
+      start_offset: start,
+      length,
+      byte_size: length === null ? null : (byteSize ?? length * FRAME_BYTES),
+      opened_at: segment.openedAt,
+      sealed_at: length === null ? null : sealedAt,
+      primary: nodes[0],
+      replica_set: nodes,
+    };
+  });
   const ranges = [
     { seq: 0, key_start: 0, key_end: 256, state: 'active', parents: 0, segments: entries },
   ];
@@ -85,18 +94,26 @@ export function raftFiles(
   hosts: readonly string[],
   segments: readonly Segment[],
   isHeld: boolean,
+  machineVersion = 12,
 ): [name: string, contents: string | Buffer][] {
-  const replicas = hosts.map((one) =>
-    tuple(atom('Elixir.Malachi.LogReplication'), atom(nodeOf(one))),
-  );
-  const commands = segments.flatMap(({ seq, start, length, sealedAt = TIME }) => [
-    command('register_segment', range(), segmentId(seq), replicas, start),
-    ...(length === null
-      ? []
-      : [command('seal_segment', segmentId(seq), length, length * FRAME_BYTES, sealedAt)]),
-  ]);
-  const log = numbered([noop(12), CREATE, ...(isHeld ? [HOLD] : []), ...commands]);
+  const commands = segments.flatMap((segment) => commandsFor(segment, hosts));
+  const log = numbered([noop(machineVersion), CREATE, ...(isHeld ? [HOLD] : []), ...commands]);
   return raftFilesOf(host, hosts, log);
+}
+
+function commandsFor(segment: Segment, hosts: readonly string[]) {
+  const { seq, start, length, byteSize, sealedAt = TIME, replicas = hosts } = segment;
+  const id = segmentId(seq);
+  const servers = replicas.map((host) =>
+    tuple(atom('Elixir.Malachi.LogReplication'), atom(nodeOf(host))),
+  );
+
+  const register = command('register_segment', range(), id, servers, start);
+  if (length === null) return [register];
+  return [
+    register,
+    command('seal_segment', id, length, byteSize ?? length * FRAME_BYTES, sealedAt),
+  ];
 }
 
 /** Like `raftFiles`, for any log of the metadata group. */

@@ -66,6 +66,8 @@ export class Site {
   readonly variables: Record<string, string> = {};
   /** Added to the following commands and library calls, if they apply a change. */
   confirmations: readonly Confirmation[] = [];
+  /** Of the Raft state that `writeRaft` writes, if not the default. */
+  machineVersion?: number;
   #named: { readonly parent: string; readonly hosts: readonly string[] };
   readonly #timesBeforeRot: Record<string, string[]> = {};
 
@@ -188,7 +190,13 @@ export class Site {
   /** Writes or replaces the Raft state of these hosts. */
   writeRaft(segments: readonly Segment[], hosts = this.hosts, isHeld = false): void {
     for (const host of hosts) {
-      for (const [name, bytes] of raftFiles(host, this.hosts, segments, isHeld))
+      for (const [name, bytes] of raftFiles(
+        host,
+        this.hosts,
+        segments,
+        isHeld,
+        this.machineVersion,
+      ))
         this.write(`${this.raDir(host)}/${nodeOf(host)}/${name}`, bytes);
     }
   }

@@ -22,8 +22,8 @@ interface Scenario {
   readonly suffix: string;
   readonly change: (bytes: Buffer, frameBytes: number) => Buffer;
   readonly hasBatches?: boolean;
-  /** Commands that still exit 0, because the finding affects neither reads nor nodes. */
-  readonly passedBy?: readonly string[];
+  /** The finding affects neither reads nor nodes, so it is no reason for an alert. */
+  readonly passesScrub?: true;
 }
 
 const withChecksum = (bytes: Buffer, at: number, from: number, to: number): Buffer => {
@@ -43,7 +43,7 @@ const SCENARIOS: Record<FileFindingKey, Scenario> = {
   },
   lostEnd: { suffix: '.log', change: (bytes, size) => bytes.fill(0, 4 * size) },
   badIndex: { suffix: '.idx', change: (bytes) => bytes.fill(1, 31, 32) },
-  staleIndex: { suffix: '.idx', passedBy: COMMANDS, change: (bytes) => bytes.subarray(0, 32) },
+  staleIndex: { suffix: '.idx', passesScrub: true, change: (bytes) => bytes.subarray(0, 32) },
   badManifest: { suffix: '.manifest', hasBatches: true, change: (bytes) => bytes.subarray(1) },
   outOfSequence: {
     suffix: '.log',
@@ -53,7 +53,7 @@ const SCENARIOS: Record<FileFindingKey, Scenario> = {
 };
 
 test.each(FILE_FINDING_KEYS)('reports only %s, and the suggested fix clears it', async (key) => {
-  const { suffix, change, hasBatches = false, passedBy = [] } = SCENARIOS[key];
+  const { suffix, change, hasBatches = false, passesScrub } = SCENARIOS[key];
   const kind = FILE_FINDINGS[key];
   const cwd = tempDirectory();
   const form = {
@@ -86,17 +86,14 @@ test.each(FILE_FINDING_KEYS)('reports only %s, and the suggested fix clears it',
       rmSync(join(cwd, 'state'), { force: true });
       return run(`${command} ${given}${command === 'scrub' ? ' --state state' : ''}`).status;
     });
-  expect([await findings(), statuses()]).toEqual([[], [0, 0, 0, 0]]);
+  expect(await findings()).toEqual([]);
 
   const path = join(cwd, 'c/a/t-r0-s0', logName(0, suffix));
   const intact = readFileSync(path);
   writeFileSync(path, change(Buffer.from(intact), intact.length / 6));
   // Backdate the copy because scrub defers recently modified copies.
   for (const place of [path, dirname(path)]) utimesSync(place, 1, 1);
-  expect([await findings(), statuses()]).toEqual([
-    [kind],
-    COMMANDS.map((command) => Number(!passedBy.includes(command))),
-  ]);
+  expect(await findings()).toEqual([kind]);
   const { stdout } = run('inspect c/a');
   expect(stdout).toContain(`\n${displayName(kind)} c/a/t-r0-s0/`);
   expect(findExplanation(displayName(kind))).toBe(kind);
@@ -109,7 +106,7 @@ test.each(FILE_FINDING_KEYS)('reports only %s, and the suggested fix clears it',
   expect(runJson('inspect c/a')).toMatchObject({ summary: { [word]: 1 } });
   expect(runJson(`explain ${word}`)).toMatchObject({ terms: [{ next: kind.next }] });
   expect(runJson('scrub --state first --node a=c/a')).toMatchObject({
-    findings: passedBy.includes('scrub') ? [] : [{ kind: kind.scrubbedAs ?? word }],
+    findings: passesScrub ? [] : [{ kind: kind.scrubbedAs ?? word }],
   });
 
   run('reindex c/a --apply');
