@@ -72,6 +72,37 @@ export function findFileHolders(disk: Disk, watchedFiles: WatchedFiles): Process
   return { holders, namesake, unseen, visibilityLimit };
 }
 
+/**
+ * Finds only the `namesake` of `findFileHolders`, for any of several log directories. One pass serves all of them, and
+ * examines no file but a WAL, so that a dry run stays cheap.
+ */
+export function findNamesake(
+  disk: Disk,
+  volumes: readonly WatchedFiles[],
+): { readonly root: string; readonly namesake: Namesake } | null {
+  const pids = listProcesses(disk);
+  const kernelThreads = listKernelThreads(disk, pids);
+  for (const pid of pids) {
+    if (pid === process.pid || kernelThreads.has(pid)) continue;
+
+    const directory = `/proc/${pid}/fd`;
+    for (const { name } of orNull(() => disk.readDirectory(directory), isStorageError) ?? []) {
+      const path = orNull(() => disk.readLink(`${directory}/${name}`), isStorageError);
+      if (path === null) continue;
+
+      const volume = volumes.find((watched) => mayBeRaftWal(disk, watched, pid, path));
+      const namesake = volume && orNull(() => namesakeAt(disk, pid, name, path), isStorageError);
+      if (namesake) return { root: volume.root, namesake };
+    }
+  }
+  return null;
+}
+
+function namesakeAt(disk: Disk, pid: number, descriptor: string, path: string): Namesake | null {
+  if (useOf(disk, pid, descriptor, path) !== 'writer') return null;
+  return { pid, name: processName(disk, pid), path, role: 'namesake' };
+}
+
 /** The host's initial PID namespace, from which all processes are visible. */
 const FIRST_PID_NAMESPACE = 'pid:[4026531836]';
 
@@ -140,8 +171,7 @@ function findHolder(
     const isWal = isRaftWal(disk, watched, path, stat);
     const isWatched = files.has(path, stat);
     if (!isWal && !isWatched) {
-      if (mayBeRaftWal(disk, watched, pid, path) && useOf(disk, pid, number, path) === 'writer')
-        namesake = { pid, name: processName(disk, pid), path, role: 'namesake' };
+      if (mayBeRaftWal(disk, watched, pid, path)) namesake ??= namesakeAt(disk, pid, number, path);
       continue;
     }
 

@@ -12,6 +12,7 @@ import { RefusedError, isStorageError, orNull } from '../errors.js';
 import type { Disk, OpenFileCheck } from './disk.js';
 import {
   findFileHolders,
+  findNamesake,
   mayBeNode,
   type FileHolder,
   type NamedProcess,
@@ -231,11 +232,12 @@ function blockerFromNamesake(root: string, namesake: ProcessScan['namesake']): B
 }
 
 /** The error with which a change is refused if a node of the same name runs, with its Raft directory elsewhere. */
-export function namesakeRefusal(disk: Disk, watchedFiles: WatchedFiles): RefusedError | null {
-  if (hasRaftDirectory(disk, watchedFiles)) return null;
+export function namesakeRefusal(disk: Disk, volumes: readonly WatchedFiles[]): RefusedError | null {
+  const withoutRaft = volumes.filter((volume) => !hasRaftDirectory(disk, volume));
+  if (withoutRaft.length === 0) return null;
 
-  const scan = orNull(() => findFileHolders(disk, watchedFiles), isStorageError);
-  return blockerFromNamesake(watchedFiles.root, scan?.namesake ?? null)?.error ?? null;
+  const found = orNull(() => findNamesake(disk, withoutRaft), isStorageError);
+  return found && (blockerFromNamesake(found.root, found.namesake)?.error ?? null);
 }
 
 /** A shard can be a mount of its own, so the copy's directory decides once it is known. */

@@ -49,11 +49,11 @@ export function forecastRefusal(
 ): Prediction {
   if (apply || assumeStopped) return {};
 
-  for (const node of nodes) {
-    const isChanged = copies.some((directory) => containsPath(node.realRoot, directory));
-    const refusal = isChanged && namesakeRefusal(disk, node);
-    if (refusal) return { predictedRefusal: { code: refusal.code, message: refusal.message } };
-  }
+  const changing = [...nodes].filter(({ realRoot }) =>
+    copies.some((directory) => containsPath(realRoot, directory)),
+  );
+  const namesake = namesakeRefusal(disk, changing);
+  if (namesake) return { predictedRefusal: { code: namesake.code, message: namesake.message } };
 
   for (const directory of new Set([...copies.map(logRootOfCopy), ...copies])) {
     const refusal = sharedVolumeRefusal(disk, directory);
