@@ -83,16 +83,7 @@ export async function* recoverStream(
   const targets = resolveTargets(disk, paths, { ...request, skipsSavedCopies: true });
   const gaps: SegmentGap[] = [];
   const errors: Problem[] = [];
-  const summary = {
-    files: 0,
-    due: 0,
-    discardedRecords: 0,
-    none: 0,
-    discarded: 0,
-    extended: 0,
-    preserved: 0,
-    refused: 0,
-  };
+  const summary = emptySummary();
   const forecast: SpaceNeed[] = [];
   const dueCopies: string[] = [];
   const roots = new Set<string>();
@@ -163,10 +154,14 @@ function withDeclaredLoss(
   return orProblem(target.path, [], replan) ?? planned;
 }
 
-function addToSummary(
-  summary: Record<Exclude<keyof RecoveryEnd['summary'], 'gaps'>, number>,
-  report: RecoveredFileReport,
-): void {
+type FileCounts = Record<Exclude<keyof RecoveryEnd['summary'], 'gaps'>, number>;
+
+function emptySummary(): FileCounts {
+  const totals = { files: 0, due: 0, discardedRecords: 0 };
+  return { ...totals, none: 0, discarded: 0, extended: 0, preserved: 0, refused: 0 };
+}
+
+function addToSummary(summary: FileCounts, report: RecoveredFileReport): void {
   const { outcome, beyond } = report;
   summary.files++;
   summary[outcome]++;
