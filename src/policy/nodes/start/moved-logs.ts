@@ -6,6 +6,7 @@
 import { basename, dirname, join } from 'node:path';
 import { endOffset, type ListedSegment } from '../../../control-plane/listed-segment.js';
 import type { Snapshot } from '../../../control-plane/snapshot.js';
+import { LOWEST_OFFSET } from '../../../format/frame/frame.js';
 import { parseSegmentName, rangeKey, successorOf } from '../../../format/layout/names.js';
 import { baseOffsetNamedBy, segmentNamedBy } from '../../volumes/outside-files.js';
 import type { UnreadLog } from './assess-volumes.js';
@@ -103,7 +104,10 @@ export function logsContinuing(
   nested: readonly LocatedLog[],
 ): MovedLog[] {
   const isEmpty = nextOffset === null || nextOffset === startOffset;
-  const end = { segment, nextOffset: nextOffset ?? startOffset ?? 0n, isEmpty, replicaSet: [] };
+
+  // Without records and metadata, the segment can start anywhere.
+  const offset = nextOffset ?? startOffset ?? LOWEST_OFFSET;
+  const end = { segment, nextOffset: offset, isEmpty, replicaSet: [] };
   return findMovedLogs(nested, { rangeEnds: [end], damaged: [], topics: new Set() });
 }
 
