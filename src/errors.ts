@@ -143,9 +143,6 @@ export const SPACE_ADVICE: Readonly<Record<string, string>> = {
 /** Whether an error means that the blocks, the inodes or the quota are used up. */
 export const isFull = hasCode(...Object.keys(SPACE_ADVICE));
 
-/** 0 success, 1 findings, 2 invalid input, 3 I/O or system error, 4 refused for safety. */
-export type ExitCode = 0 | 1 | 2 | 3 | 4;
-
 const MEDIA_ERROR_CODES = new Set(['EIO', 'EBADMSG', 'EUCLEAN', 'EREMOTEIO', 'ENODATA']);
 
 /** Whether an errno name indicates a failing device, not a permission or resource problem. */

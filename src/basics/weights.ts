@@ -3,7 +3,9 @@
  * not compile until someone has decided whether it counts. Example: with a hand-written condition, `settle` printed
  * its fenced followers and exited 0, because nobody had added that field to the condition.
  */
-import type { ExitCode } from '../errors.js';
+
+/** 0 success, 1 findings, 2 invalid input, 3 I/O or system error, 4 refused for safety. */
+export type ExitCode = 0 | 1 | 2 | 3 | 4;
 
 /** `informs` marks a field that never raises the exit code. A field that is absent or `null` does not either. */
 type Weight<Value, Result> = 'informs' | ((value: Value, result: Result) => ExitCode);

@@ -1,8 +1,7 @@
 import { Argument, Help, Option, type Command } from 'commander';
 import { addClusterOption, type ClusterCommand } from './cluster-file.js';
 import type { Cluster } from '../operations/cluster/cluster.js';
-import { highest } from '../basics/weights.js';
-import type { ExitCode } from '../errors.js';
+import { highest, type ExitCode } from '../basics/weights.js';
 import type { Context } from './context.js';
 import { guideText, type Guide } from './guide.js';
 import {

@@ -1,14 +1,13 @@
 import { JsonPage, renderJson } from '../json/json-output.js';
 import { withoutAdvice, type Advised } from '../engine/runtime/problem.js';
 import type { AnswerStream } from '../engine/runtime/stream.js';
-import type { ExitCode } from '../errors.js';
 import type { Page, RunView } from '../output/page.js';
 import { ResultWriter, type ResultSink } from '../output/result-writer.js';
 import type { GuessedTargets } from '../policy/advice/next/missing-nodes.js';
 import type { Context } from './context.js';
 import type { QuarantineOptions } from './options/changing.js';
 import type { OutputOptions } from './options/common.js';
-import { exitCodeOf, highest, type Weights } from '../basics/weights.js';
+import { exitCodeOf, highest, type Weights, type ExitCode } from '../basics/weights.js';
 
 /** An error that affects one item of a result. */
 interface ItemProblem extends Advised {

@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import { CommanderError, type Command } from 'commander';
-import { InvalidInputError, type ExitCode } from '../errors.js';
+import { InvalidInputError } from '../errors.js';
 import { nearest } from '../basics/nearest.js';
 import { safeText } from '../basics/safe-text.js';
 import { commandGroups, commandTable, HELP_GROUP, hiddenCommands } from './command-table.js';
@@ -10,6 +10,7 @@ import type { OutputOptions } from './options/common.js';
 import { UsageCommand } from './usage-command.js';
 import { packageVersion } from '../disk/package-files.js';
 import { requireNoUrl } from '../operations/cluster/remote-target.js';
+import type { ExitCode } from '../basics/weights.js';
 
 /** Shown first, for an on-call engineer who has never used the tool. */
 const HELP_INTRO = `Start here. DIR has the nodes' volumes. FILE is a metadata snapshot, which is

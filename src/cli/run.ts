@@ -13,13 +13,12 @@ import {
   isStorageError,
   orNull,
   type RefusedError,
-  type ExitCode,
 } from '../errors.js';
 import { nextEventLoopTurn } from '../engine/runtime/event-loop.js';
 import { Output } from '../output/output.js';
 import { Context } from './context.js';
 import { asksForBuildFacts, asksForVersion } from './version-flags.js';
-import { highest } from '../basics/weights.js';
+import { highest, type ExitCode } from '../basics/weights.js';
 
 const STDIO_DESCRIPTORS = [0, 1, 2];
 

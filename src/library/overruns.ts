@@ -1,7 +1,6 @@
 import { CurrentRun } from '../engine/quarantine/current-run.js';
 import { libraryRunRecord } from '../engine/quarantine/run-record.js';
 import { withoutAdvice } from '../engine/runtime/problem.js';
-import type { ExitCode } from '../errors.js';
 import { isRemote, undoInputs, type Cluster } from '../operations/cluster/cluster.js';
 import type { BatchResult } from '../operations/hosts/overruns.js';
 import { settleExitCode } from '../operations/settle/settle-exit.js';
@@ -19,7 +18,7 @@ import {
   type SettleOptions,
 } from './overrun-options.js';
 import { undoOverrides } from './undo-overrides.js';
-import { exitCodeOf } from '../basics/weights.js';
+import { exitCodeOf, type ExitCode } from '../basics/weights.js';
 import { BATCH_WEIGHTS } from '../operations/hosts/batch-exit.js';
 
 export interface OverrunBatch extends BatchResult {

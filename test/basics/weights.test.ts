@@ -7,8 +7,8 @@ import {
   worstError,
   worstOf,
   type Weights,
+  type ExitCode,
 } from '../../src/basics/weights.js';
-import type { ExitCode } from '../../src/errors.js';
 
 interface Copy {
   readonly isShort: boolean;

@@ -4,7 +4,7 @@ import { Argument, type Command } from 'commander';
 import { printResult, printProblems, completeResult } from '../print-result.js';
 import { defaultJobs } from '../../basics/default-jobs.js';
 import { pathExists } from '../../disk/durable.js';
-import { isExpected, orNull, type ExitCode } from '../../errors.js';
+import { isExpected, orNull } from '../../errors.js';
 import type { CommandWrites } from '../../operations/check/case-file.js';
 import { MalachiCommand, type CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -20,6 +20,7 @@ import { parseSeconds } from '../options/parsers.js';
 import { shortenedErrors } from '../../output/error-list.js';
 import { shortenedLines } from '../../output/long-lists.js';
 import { CHECK_WEIGHTS } from '../../operations/check/check-exit.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   ...PROGRESS_OPTIONS,

@@ -1,5 +1,5 @@
 import type { Problem } from '../../engine/runtime/problem.js';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import { printProblems, printResult, streamedResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
@@ -11,6 +11,7 @@ import { CLUSTER_OPTIONS } from '../options/nodes.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import type { StateSources } from '../../engine/cluster/cluster-state.js';
 import { COMPARISON_WEIGHTS } from '../../operations/compare/compare-exit.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   ...CLUSTER_OPTIONS,

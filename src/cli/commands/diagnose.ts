@@ -1,5 +1,5 @@
 import { sealWarnings } from '../../control-plane/lost-safeguards.js';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import { DEFAULT_STAGING_GIB } from '../../policy/commands/plan-defaults.js';
 import { printProblems, printResult, completeResult } from '../print-result.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
@@ -31,6 +31,7 @@ import { unlessInterrupted } from '../../operations/apply/unless-interrupted.js'
 import type { GivenOption } from '../../policy/commands/command-call.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
 import { DIAGNOSIS_WEIGHTS } from '../../operations/diagnose/diagnosis-exit.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   planOut: textOption('--plan-out <file>', 'write a repair plan for malachi apply'),

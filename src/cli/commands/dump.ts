@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import type { DumpEnd } from '../../operations/dump/dump.js';
 import { recordFilterOf } from '../../operations/dump/record-filter.js';
 import { ResultWriter } from '../../output/result-writer.js';
@@ -23,7 +23,7 @@ import type { DumpScope } from '../../operations/dump/select-files.js';
 import type { OnHost } from '../../output/salvage-call.js';
 import { VALUE_FORMS } from '../../format/frame/record-json.js';
 import { surveyOperands } from '../path-notes.js';
-import { exitCodeOf } from '../../basics/weights.js';
+import { exitCodeOf, type ExitCode } from '../../basics/weights.js';
 import { DUMP_WEIGHTS } from '../../operations/dump/dump-exit.js';
 
 const OPTIONS = {

@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import { sealWarnings } from '../../control-plane/lost-safeguards.js';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import { parseSegmentName } from '../../format/layout/names.js';
 import { nearest } from '../../basics/nearest.js';
 import { printProblems, printResult, completeResult } from '../print-result.js';
@@ -15,6 +15,7 @@ import { HOST_OPTIONS } from '../options/hosts.js';
 import { REPORT_WEIGHTS } from '../../operations/report/report-exit.js';
 import type { Explanation } from '../../policy/segment/findings/finding.js';
 import type { RunView } from '../../output/page.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = { ...CLUSTER_OPTIONS, ...HOST_OPTIONS, ...RUNNER_OPTIONS };
 type Options = CommandOptions<typeof OPTIONS>;

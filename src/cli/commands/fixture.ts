@@ -1,12 +1,13 @@
 import { Argument } from 'commander';
 import { sumOf } from '../../basics/lists.js';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import type { CommandSpec } from '../command.js';
 import type { Context } from '../context.js';
 import { documentPath } from '../documents.js';
 import { OUTPUT_OPTIONS } from '../options/common.js';
 import { flagOption, requiredOption, type ValuesOf } from '../options/kinds.js';
 import { printResult, completeResult } from '../print-result.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   ...OUTPUT_OPTIONS,

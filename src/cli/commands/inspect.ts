@@ -15,7 +15,7 @@ import { flagOption } from '../options/kinds.js';
 import { lacksRaftState, surveyOperands } from '../path-notes.js';
 import { hasNodesFromClusterFile } from '../../policy/commands/command-call.js';
 import { shortenedErrors } from '../../output/error-list.js';
-import type { ExitCode } from '../../errors.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   map: flagOption(

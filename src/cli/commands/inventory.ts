@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { withFile } from '../../disk/file-source.js';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import { readBytes } from '../../format/scan/byte-source.js';
 import { atRealRoot, type NodeRoot } from '../../engine/cluster/nodes.js';
 import { compareClusters } from '../../engine/cluster/one-cluster.js';
@@ -24,7 +24,7 @@ import { withNewFile } from '../output-file.js';
 import { maxRateOption, readerFor } from '../paced-reader.js';
 import { packageVersion } from '../../disk/package-files.js';
 import { foreignVolumeWarnings } from '../../engine/cluster/volumes.js';
-import { worstOf, highest } from '../../basics/weights.js';
+import { worstOf, highest, type ExitCode } from '../../basics/weights.js';
 import { exitCodeOfPart, NODE_INVENTORY_WEIGHTS } from '../../engine/inventory/inventory-exit.js';
 
 const OPTIONS = {

@@ -1,5 +1,5 @@
 import { sleep } from '../../basics/timer.js';
-import { InvalidInputError, MalachiError, type ExitCode } from '../../errors.js';
+import { InvalidInputError, MalachiError } from '../../errors.js';
 import type { Credentials } from '../../operations/metadata/access.js';
 import { LoginLimiter } from '../../operations/metadata/login-limiter.js';
 import { NodeUrl } from '../../operations/metadata/node-url.js';
@@ -27,6 +27,7 @@ import {
   NODE_METADATA_WEIGHTS,
   RAFT_METADATA_WEIGHTS,
 } from '../../operations/metadata/metadata-exit.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 /** Time limit per response, generous enough for a large cluster on a slow link. A longer `--timeout` replaces it. */
 const RESPONSE_TIMEOUT_MS = 600_000;

@@ -10,7 +10,7 @@ import { completeResult, printResult, printProblemsAndRefusals } from '../print-
 import { resolverOf } from '../resolver.js';
 import { shortenedErrors } from '../../output/error-list.js';
 import { BATCH_WEIGHTS } from '../../operations/hosts/batch-exit.js';
-import type { ExitCode } from '../../errors.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   ...OVERRUN_OPTIONS,

@@ -17,7 +17,7 @@ import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
 import { checkPathsToChange, lacksRaftState } from '../path-notes.js';
 import { RECOVERY_WEIGHTS, recoveredFileWeights } from '../../operations/recover/recover-exit.js';
-import type { ExitCode } from '../../errors.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   ...applyOptions('change the files'),

@@ -10,7 +10,7 @@ import { integerParser } from '../options/parsers.js';
 import { confirmAndRun } from '../confirm-and-run.js';
 import { checkPathsToChange, lacksRaftState } from '../path-notes.js';
 import { REINDEX_WEIGHTS } from '../../operations/reindex/reindex-exit.js';
-import type { ExitCode } from '../../errors.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   ...applyOptions('write the indexes'),

@@ -1,6 +1,6 @@
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import type { DonorArchives } from '../../engine/donors/donor-archives.js';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import { countRepaired } from '../../operations/repair/repair-result.js';
 import { count } from '../../output/words.js';
 import { streamedResult } from '../print-result.js';
@@ -17,6 +17,7 @@ import { confirmAndRun } from '../confirm-and-run.js';
 import { startRun } from '../quarantine/start-run.js';
 import type { Preview } from '../../engine/commit/preview.js';
 import { REPAIR_WEIGHTS, repairedSegmentWeights } from '../../operations/repair/repair-exit.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   ...applyOptions('change the copies'),

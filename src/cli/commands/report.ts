@@ -1,5 +1,5 @@
 import { pathExists } from '../../disk/durable.js';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import type { NodeRoot } from '../../engine/cluster/nodes.js';
 import type { OutputPlace } from '../../engine/output-files/output-place.js';
 import type { DiagnoseRequest } from '../../operations/diagnose/survey.js';
@@ -17,7 +17,7 @@ import { requireOneOnStdout, withNewFile } from '../output-file.js';
 import { packageVersion } from '../../disk/package-files.js';
 import { isRemote, localNodes } from '../../operations/cluster/cluster.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
-import { exitCodeOf } from '../../basics/weights.js';
+import { exitCodeOf, type ExitCode } from '../../basics/weights.js';
 import { REPORT_WEIGHTS } from '../../operations/report/report-exit.js';
 
 const OPTIONS = {

@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import type { Salvage } from '../../operations/salvage/salvage.js';
 import type { SalvageInput } from '../../operations/salvage/salvage-input.js';
 import type { ResultSink } from '../../output/result-writer.js';
@@ -21,7 +21,7 @@ import {
 } from '../options/kinds.js';
 import { parseOffset } from '../options/parsers.js';
 import { requireOneOnStdout, withNewFile } from '../output-file.js';
-import { exitCodeOf } from '../../basics/weights.js';
+import { exitCodeOf, type ExitCode } from '../../basics/weights.js';
 import { SALVAGE_WEIGHTS } from '../../operations/salvage/salvage-exit.js';
 
 const OPTIONS = {

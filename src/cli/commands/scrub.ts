@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { InvalidInputError, StorageError, type ExitCode } from '../../errors.js';
+import { InvalidInputError, StorageError } from '../../errors.js';
 import type { ScrubResult } from '../../operations/scrub/scrub-result.js';
 import { LEAST_RATE } from '../../policy/scrub/rate-limiter.js';
 import { renderJson } from '../../json/json-output.js';
@@ -18,7 +18,7 @@ import {
 import { METADATA, NODES, requireNodes } from '../options/nodes.js';
 import { parseBytes, parseSeconds } from '../options/parsers.js';
 import { packageVersion } from '../../disk/package-files.js';
-import { exitCodeOf, highest } from '../../basics/weights.js';
+import { exitCodeOf, highest, type ExitCode } from '../../basics/weights.js';
 import { SCRUB_WEIGHTS } from '../../operations/scrub/scrub-exit.js';
 
 const OPTIONS = {

@@ -1,6 +1,6 @@
 import { ONLY_STOPPED_NODES } from '../../basics/stop-advice.js';
 import { findRaftDirectories } from '../../engine/raft/raft-sources.js';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import { isRemote } from '../../operations/cluster/cluster.js';
 import { SETTLE_WEIGHTS } from '../../operations/settle/settle-exit.js';
 import { PLANNING_FLAGS } from '../../operations/settle/planning-flags.js';
@@ -22,6 +22,7 @@ import { startRun } from '../quarantine/start-run.js';
 import { resolverOf } from '../resolver.js';
 import { shortenedErrors } from '../../output/error-list.js';
 import { inputsOf } from '../../policy/commands/next-calls.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const CHANGE_OPTIONS = applyOptions('change the copies');
 const OPTIONS = {

@@ -1,5 +1,5 @@
 import { Argument } from 'commander';
-import { InvalidInputError, type ExitCode } from '../../errors.js';
+import { InvalidInputError } from '../../errors.js';
 import { schemaOf } from '../../json/json-output.js';
 import { count } from '../../output/words.js';
 import type { CommandOptions, CommandSpec } from '../command.js';
@@ -15,6 +15,7 @@ import { parseSeconds } from '../options/parsers.js';
 import { completeResult, printResult, printProblems } from '../print-result.js';
 import type { Preview } from '../../engine/commit/preview.js';
 import { PRUNE_WEIGHTS, RUN_LIST_WEIGHTS } from '../../operations/quarantine/quarantine-exit.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 const OPTIONS = {
   olderThanSeconds: parsedOption(

@@ -10,7 +10,7 @@ import { readManifest } from '../../engine/quarantine/quarantine-manifest.js';
 import { NO_BACKUP } from '../../engine/quarantine/removal-backups.js';
 import type { Restoration } from '../../engine/quarantine/restore-entry.js';
 import type { RunRecord, RunSources } from '../../engine/quarantine/run-record.js';
-import { InvalidInputError, isExpected, orNull, type ExitCode } from '../../errors.js';
+import { InvalidInputError, isExpected, orNull } from '../../errors.js';
 import { remoteTargetOf } from '../../operations/cluster/remote-target.js';
 import type { HostQuarantines } from '../../operations/hosts/quarantine-hosts.js';
 import { diagnosisAfterRestore } from '../../operations/restore/next-diagnosis.js';
@@ -34,6 +34,7 @@ import { newerRunProblem } from './newer-run-advice.js';
 import { restoreScope, type RestoreScope } from './restore-scope.js';
 import { startRun } from './start-run.js';
 import { RESTORE_WEIGHTS } from '../../operations/restore/restore-exit.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 interface RestoreOptions extends ApplyOptions, PlaceOptions {
   readonly nodes: readonly NodeRoot[];

@@ -29,7 +29,7 @@ import { controllerOf, hasExplicitMetadata } from './controller.js';
 import { diagnosisAfter } from '../../operations/apply/run-commands.js';
 import type { PlanRun } from '../../operations/apply/plan-run.js';
 import { PLAN_RUN_WEIGHTS } from '../../operations/apply/plan-run-exit.js';
-import type { ExitCode } from '../../errors.js';
+import type { ExitCode } from '../../basics/weights.js';
 
 export interface PlanRunOptions extends ApplyOptions, HostOptions, ProgressOptions {
   readonly cluster: Cluster;

@@ -1,6 +1,11 @@
 /* What counts toward the exit code of `inventory`. It records the copies, and the commands that read it judge them. */
-import { exitCodeOf, findingIf, worstError, type Weights } from '../../basics/weights.js';
-import type { ExitCode } from '../../errors.js';
+import {
+  exitCodeOf,
+  findingIf,
+  worstError,
+  type Weights,
+  type ExitCode,
+} from '../../basics/weights.js';
 import type { InventoryLine } from './inventory-copies.js';
 import type { NodeInventory } from './take-inventory.js';
 import type { RecordsPart } from './take-records.js';

@@ -1,7 +1,8 @@
 /* What counts toward the exit code of `plan-overrun`. */
 import { ifAny, worstError, type Weights } from '../../basics/weights.js';
-import { countWaitingOverruns, SHARED_WEIGHTS } from '../../policy/overruns/remaining-work.js';
+import { countWaitingOverruns } from '../../policy/overruns/remaining-work.js';
 import type { BatchResult } from './overruns.js';
+import { SHARED_WEIGHTS } from '../../policy/metadata/batch-weights.js';
 
 export const BATCH_WEIGHTS: Weights<BatchResult> = {
   ...SHARED_WEIGHTS,

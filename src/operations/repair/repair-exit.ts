@@ -6,8 +6,8 @@ import {
   worstError,
   worstOf,
   type Weights,
+  type ExitCode,
 } from '../../basics/weights.js';
-import type { ExitCode } from '../../errors.js';
 import {
   countCopies,
   type RepairedCopy,

@@ -7,12 +7,12 @@ import {
   worstError,
   worstOf,
   type Weights,
+  type ExitCode,
 } from '../../basics/weights.js';
-import type { ExitCode } from '../../errors.js';
-import { SHARED_WEIGHTS } from '../../policy/overruns/remaining-work.js';
 import type { SealOutcome } from '../../policy/overruns/seal-decision.js';
 import type { CopyResult } from './copy-result.js';
 import type { SettleResult } from './settle.js';
+import { SHARED_WEIGHTS } from '../../policy/metadata/batch-weights.js';
 
 const CODE_OF: Readonly<Record<SealOutcome, ExitCode>> = {
   trimmed: 0,

@@ -1,10 +1,7 @@
-/* The findings that `plan-overrun` and `settle` share, and what each means for the exit code. */
+/* The work that remains for `plan-overrun` and `settle` although no batch lists it. */
 import type { SavedSkip } from '../../documents/overrun-plan-document.js';
-import type { BatchFindings } from '../metadata/batch-findings.js';
 import type { CopyName } from './orphaned-fence.js';
-import type { UnreachedSegment } from './seal-standing.js';
 import { isSavedDirectory, type SkippedCopy } from './skipped-copies.js';
-import { findingIf, ifAny, type Weights } from '../../basics/weights.js';
 
 export interface Coverage {
   /** The number of copies compared with their seal; `null` with a saved batch. */
@@ -13,35 +10,6 @@ export interface Coverage {
   /** The skipped segments that have expired or were deleted. */
   readonly leftovers?: readonly string[];
 }
-
-export interface SharedFindings extends Coverage, BatchFindings {
-  readonly unreached: readonly UnreachedSegment[];
-}
-
-export const SHARED_WEIGHTS: Weights<SharedFindings> = {
-  measured: (_, coverage) => findingIf(measuredNothing(coverage)),
-  unreached: ifAny,
-  fencedFollowers: ifAny,
-  unverifiedCopies: ifAny,
-  hiddenOverruns: ifAny,
-
-  // A copy that was not compared is evidence of nothing. Those that are overrun have a count of their own.
-  skipped: 'informs',
-  missingNodes: 'informs',
-
-  // These qualify the overruns, short copies and fences, which count by themselves.
-  exceededSeals: 'informs',
-  undecidedSeals: 'informs',
-  possiblyExpired: 'informs',
-  fencesUnconfirmed: 'informs',
-  metadataFromMinority: 'informs',
-
-  // The metadata explains these.
-  leftovers: 'informs',
-  deletedTopics: 'informs',
-  expiredSegments: 'informs',
-  skippedExpired: 'informs',
-};
 
 /**
  * Whether no copy was compared with its sealed size although some should have been: replicas of

@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
-import {
-  countWaitingOverruns,
-  SHARED_WEIGHTS,
-  type SharedFindings,
-} from '../../../src/policy/overruns/remaining-work.js';
+import { countWaitingOverruns } from '../../../src/policy/overruns/remaining-work.js';
 import type { SkipReason } from '../../../src/policy/overruns/skipped-copies.js';
 import { exitCodeOf } from '../../../src/basics/weights.js';
+import { SHARED_WEIGHTS, type SharedFindings } from '../../../src/policy/metadata/batch-weights.js';
 
 const segment = 'a-r0-s0';
 const COPY = { segment, replica: 'n1' };
