@@ -108,6 +108,7 @@ describe('the collected files', () => {
     expect(await reviewMetadata(cluster)).toEqual({
       files: NO_FILES,
       staleness: new Map(),
+      minorityOverruns: new Map(),
       majorities: new Map(),
       awaitingReplicas: new Set(),
       expiries: new Map(),

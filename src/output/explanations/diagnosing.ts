@@ -50,7 +50,14 @@ export const needs: ExplanationGroup = {
     {
       term: 'exceeded_seals',
       label: 'exceeded seal',
-      aliases: ['exceeded seal', 'confirm the seal', 'undecided_seals', 'sizes_only'],
+      aliases: [
+        'exceeded seal',
+        'confirm the seal',
+        'undecided_seals',
+        'sizes_only',
+        'unmounted',
+        'unread',
+      ],
       summary: 'a majority of the replicas has records beyond the seal',
       what:
         'A write is acknowledged once a majority has it, so these records may have been ' +

@@ -266,7 +266,8 @@ function nextCursor({ remaining, isLast, nextAfter }: SettleResult): string | nu
 function mustResume(result: SettleResult): boolean {
   const hasWritten = result.run !== undefined || changingCopies(result).length > 0;
   const hasFailed =
-    result.summary.failed > 0 || result.errors.some(({ exitCode }) => exitCode === 3);
+    result.results.some(({ outcome }) => outcome === 'failed') ||
+    result.errors.some(({ exitCode }) => exitCode === 3);
   return result.applied && hasWritten && hasFailed;
 }
 

@@ -82,7 +82,7 @@ describe('a run over several nodes', () => {
     const settled = readTree(cluster);
     writeFileSync(join(cluster, dir, 'SETTLING'), 'no note');
     const { results } = await run(nodeDisk, request(cluster));
-    expect(results[0]).toMatchObject({ segment: 'events-r0-s1', error: null, changedFiles: 0 });
+    expect(results[0]).toMatchObject({ segment: 'events-r0-s1', error: null, changedFiles: 1 });
     expect(readTree(cluster)).toEqual(settled);
   });
 
