@@ -81,7 +81,7 @@ export const scrubCommand: CommandSpec<typeof OPTIONS> = {
       'records missing from its end is also a finding. A file that grows, disappears or is ' +
       'replaced during the read is not.',
     'A sealed segment without any file on the node may have expired. It becomes a finding when ' +
-      'a later run has metadata that is newer than the first absence and still lists it.',
+      "a later run still finds it in the node's own Raft state, or in metadata that is newer than the first absence.",
   ],
   examples: [
     '$ malachi scrub --node malachi@n1=/var/lib/malachi/log \\',
@@ -112,7 +112,7 @@ async function runScrub(context: Context, options: Options): Promise<ExitCode> {
   const { checkOutputFile, writeMetrics } = await import('../../operations/scrub/output-file.js');
   const { renderScrubMetrics } = await import('../../output/scrub/scrub-metrics.js');
   const { readScrubMetadata } = await import('../../operations/scrub/scrub-metadata.js');
-  const metadata = readScrubMetadata(disk, options, systemClock);
+  const metadata = readScrubMetadata(disk, options);
   if (metrics !== null) {
     requireMetricsName(metrics);
     checkOutputFile(disk, metrics, nodes);

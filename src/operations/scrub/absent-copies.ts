@@ -8,6 +8,10 @@ import { countFindings, NO_COUNTERS } from '../../policy/scrub/counters.js';
 import { copyKey, fileKey } from '../../policy/scrub/file-key.js';
 import type { ScrubState } from '../../policy/scrub/state-format.js';
 import type { NodeTally } from './node-tally.js';
+import { isExpected, orNull } from '../../errors.js';
+import { readClusterState } from '../../engine/cluster/cluster-state.js';
+import type { Disk } from '../../disk/disk.js';
+import type { NodeRoot } from '../../engine/cluster/nodes.js';
 
 /** The copies with a log file that one listing of a node has found. */
 export class PresentCopies {
@@ -39,6 +43,7 @@ export class PresentCopies {
 
 /** Call this once the node is listed. See `AbsenceFacts` for the times. */
 export function recordAbsences(
+  disk: Disk,
   state: ScrubState,
   tally: NodeTally,
   present: PresentCopies,
@@ -60,11 +65,14 @@ export function recordAbsences(
   if (!tally.mayForget) return;
 
   const previous = new Map(former.map((absence) => [absence.segment, absence]));
+  let ownCopies: ReadonlySet<string> | undefined;
   const absences = absent.map((entry) => {
     const path = present.pathOf(entry);
     const row = state.table.find(fileKey(copyKey(node, path), firstRecordOffset(sealOf(entry))));
     const lastSeenGood = row < 0 ? null : state.table.get(row).goodMs;
-    return judgeAbsence({ node, entry, path, lastSeenGood, ...times }, previous.get(entry.name));
+    const isInOwnState = () => (ownCopies ??= copiesInOwnState(disk, tally.node)).has(entry.name);
+    const facts = { node, entry, path, lastSeenGood, isInOwnState, ...times };
+    return judgeAbsence(facts, previous.get(entry.name));
   });
   state.absences.set(node, absences);
 
@@ -72,4 +80,11 @@ export function recordAbsences(
     finding && !previous.get(segment)?.finding ? [finding] : [],
   );
   state.counters.set(node, countFindings(state.counters.get(node) ?? NO_COUNTERS, newFindings));
+}
+
+/** The segments of which the Raft state on the node's volume requires a copy. Empty if that state cannot be read. */
+function copiesInOwnState(disk: Disk, node: NodeRoot): Set<string> {
+  const own = orNull(() => readClusterState(disk, { metadata: [] }, [node]).own, isExpected);
+  const required = own && own.kind !== 'absent' ? requiredCopies(own.snapshot, node.node) : [];
+  return new Set(required.map(({ name }) => name));
 }

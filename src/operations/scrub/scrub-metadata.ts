@@ -1,15 +1,9 @@
 /* Reads the metadata of a scrub, and finds out how new it is. */
 import type { Disk } from '../../disk/disk.js';
 import { readClusterState, type StateSources } from '../../engine/cluster/cluster-state.js';
-import type { NodeRoot } from '../../engine/cluster/nodes.js';
-import {
-  findRaftDirectories,
-  isRaftDirectory,
-  newerMetadataProblems,
-} from '../../engine/raft/raft-sources.js';
-import { lastRaftChangeOf, realPathOf, type RaftState } from '../../engine/raft/read-raft.js';
+import { isRaftDirectory, newerMetadataProblems } from '../../engine/raft/raft-sources.js';
+import { lastRaftChangeOf } from '../../engine/raft/read-raft.js';
 import { isStorageError, orNull } from '../../errors.js';
-import type { Clock } from './clock.js';
 import type { ScrubRequest } from './scrub.js';
 
 type ScrubMetadata = Pick<ScrubRequest, 'snapshot' | 'metadataMs' | 'metadataProblems'>;
@@ -19,15 +13,10 @@ type ScrubMetadata = Pick<ScrubRequest, 'snapshot' | 'metadataMs' | 'metadataPro
  *
  * @throws InvalidInputError if the metadata is invalid.
  */
-export function readScrubMetadata(
-  disk: Disk,
-  { metadata, replays, nodes }: StateSources & Pick<ScrubRequest, 'nodes'>,
-  clock: Clock,
-): ScrubMetadata {
+export function readScrubMetadata(disk: Disk, { metadata, replays }: StateSources): ScrubMetadata {
   if (metadata.length === 0) return { snapshot: null };
 
   // The times are taken first, so that a refresh during the read cannot make the old content look new.
-  const readMs = clock.wallMs();
   const fileTimes = metadata
     .filter((path) => !isRaftDirectory(disk, path))
     .map((path) => orNull(() => disk.stat(path).mtimeNs / 1_000_000n, isStorageError));
@@ -37,17 +26,11 @@ export function readScrubMetadata(
   const times = [
     ...fileTimes,
     ...(snapshot?.takenAt === undefined ? [] : [snapshot.takenAt]),
-    ...(raft ? [isOwnState(disk, raft, nodes) ? readMs : lastRaftChangeOf(raft)] : []),
+    ...(raft ? [lastRaftChangeOf(raft)] : []),
   ];
   return {
     snapshot,
     metadataMs: times.includes(null) ? null : Math.min(...times.map(Number)),
     metadataProblems: newerMetadataProblems(raft),
   };
-}
-
-/** The Raft state beside a log directory is as new as that directory, however long the cluster has been idle. */
-function isOwnState(disk: Disk, raft: RaftState, nodes: readonly NodeRoot[]): boolean {
-  const own = findRaftDirectories(disk, nodes).map((path) => realPathOf(disk, path));
-  return raft.nodes.some(({ directory }) => own.includes(realPathOf(disk, directory)));
 }

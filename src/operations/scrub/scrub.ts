@@ -112,7 +112,7 @@ export class ScrubRun {
       onListed: (tally, present) => {
         if (tally.mayForget) this.#closeGone(tally.node);
         const times = { nowMs: clock.wallMs(), metadataMs: request.metadataMs ?? null };
-        recordAbsences(this.#store.state, tally, present, times);
+        recordAbsences(disk, this.#store.state, tally, present, times);
       },
     });
   }

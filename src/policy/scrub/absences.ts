@@ -3,7 +3,7 @@
  *
  * Retention deletes a segment from the metadata first, and from the nodes afterwards. So only metadata from after the
  * absence can tell. Example: scrub misses s1 at 10:00, with a snapshot of 09:58. s1 may have expired at 09:59.
- * If the snapshot of 10:58 still lists s1, the copy is lost.
+ * If the snapshot of 10:58 still lists s1, the copy is lost. The node's own Raft state is always that new.
  */
 import { count } from '../../basics/counting.js';
 import type { SealedSegment } from '../../control-plane/listed-segment.js';
@@ -34,6 +34,8 @@ export interface AbsenceFacts {
   readonly nowMs: number;
   /** The metadata is at least as new as this time; `null` if its age is unknown. */
   readonly metadataMs: number | null;
+  /** Whether the Raft state on the node's volume requires the copy. It is read only for a repeated absence. */
+  readonly isInOwnState: () => boolean;
 }
 
 /** The sealed segments of which the node must have records. An empty seal needs no directory. */
@@ -57,7 +59,8 @@ export function judgeAbsence(facts: AbsenceFacts, previous: Absence | undefined)
   // A time that was recorded while the clock was ahead must not delay the finding.
   const sinceMs = Math.min(known?.sinceMs ?? latestMs, latestMs);
 
-  const isLost = Boolean(known?.finding) || (metadataMs !== null && metadataMs > sinceMs);
+  const isRefreshed = metadataMs !== null && metadataMs > sinceMs;
+  const isLost = known && (known.finding !== null || isRefreshed || facts.isInOwnState());
   if (!isLost) return { segment, seal, sinceMs, lastSeenGood, finding: null };
 
   const records = count(recordCount(sealOf(entry)), 'record');
@@ -69,7 +72,7 @@ export function judgeAbsence(facts: AbsenceFacts, previous: Absence | undefined)
     position: null,
     offset: entry.startOffset,
     detail: `the copy is missing: the metadata still lists ${records}, but the node has no log file`,
-    firstSeen: known?.finding?.firstSeen ?? sinceMs,
+    firstSeen: known.finding?.firstSeen ?? sinceMs,
     lastSeen: nowMs,
     lastSeenGood,
   };

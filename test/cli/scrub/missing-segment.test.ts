@@ -1,5 +1,5 @@
 /* n1 has lost a sealed segment with ten records. Both of its neighbors are still there. */
-import { readFileSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { UnpackedCluster } from '../../helpers/advice/unpacked-cluster.js';
 import { schemaViolations } from '../../helpers/cli/schema.js';
@@ -8,13 +8,16 @@ const SCRUB = 'scrub --node malachi@malachi1=v/n1/log --state n1.state';
 const WITH_SNAPSHOT = `${SCRUB} --metadata snapshot.json`;
 const COPY = 'v/n1/log/logs-r0-s1';
 
+/** The snapshots come from a copy of all volumes, so that n1 can lack its Raft state. */
 function refresh(cluster: UnpackedCluster): void {
-  expect(cluster.run('metadata v --out snapshot.json').status).toBe(0);
+  expect(cluster.run('metadata cluster --out snapshot.json').status).toBe(0);
 }
 
 /** One scrub has seen the copy intact, and the next has missed it. */
-function afterFirstAbsence(): UnpackedCluster {
+function afterFirstAbsence({ hasRaftState = false } = {}): UnpackedCluster {
   const cluster = new UnpackedCluster('outages/000-cut');
+  cpSync(cluster.at('v'), cluster.at('cluster'), { recursive: true });
+  if (!hasRaftState) rmSync(cluster.at('v/n1/ra'), { recursive: true });
   refresh(cluster);
   expect(cluster.run(WITH_SNAPSHOT).status).toBe(0);
   renameSync(cluster.at(COPY), cluster.at('lost'));
@@ -52,11 +55,17 @@ test('reports the segment after a refresh, until the copy is back', () => {
   expect(cluster.run(SCRUB).status).toBe(0);
 });
 
-test("reports the segment with the node's own Raft state, although the cluster is idle", () => {
-  const cluster = afterFirstAbsence();
+test.each(['snapshot.json', 'v/n1/ra', 'v/n2/ra'])(
+  "reports the segment beside the node's own Raft state, although %s has not changed",
+  (metadata) => {
+    const cluster = afterFirstAbsence({ hasRaftState: true });
 
-  expect(cluster.run(`${SCRUB} --metadata v/n2/ra`).status).toBe(0);
-  expect(cluster.run(`${SCRUB} --metadata v/n1/ra`).status).toBe(1);
+    expect(cluster.run(`${SCRUB} --metadata ${metadata}`).status).toBe(1);
+  },
+);
+
+test("does not take another node's unchanged Raft state for a refresh", () => {
+  expect(afterFirstAbsence().run(`${SCRUB} --metadata v/n2/ra`).status).toBe(0);
 });
 
 test('takes neither a new copy of the old snapshot nor a second file for a refresh', () => {
@@ -75,7 +84,7 @@ test('forgets the segment once the metadata no longer lists it', () => {
   expect(cluster.run(WITH_SNAPSHOT).status).toBe(1);
 
   rmSync(cluster.at('snapshot.json'));
-  expect(cluster.run('metadata v --topic events --out snapshot.json').status).toBe(0);
+  expect(cluster.run('metadata cluster --topic events --out snapshot.json').status).toBe(0);
 
   expect(cluster.run(WITH_SNAPSHOT).status).toBe(0);
 });

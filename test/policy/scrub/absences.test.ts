@@ -55,8 +55,17 @@ test.each<[string, boolean, ...Run[]]>([
   for (const [nowMs, metadataMs, changes] of runs) {
     const entry = { ...ENTRY, ...changes };
     const facts = { node: NODE, entry, path: entry.name, lastSeenGood: null, nowMs, metadataMs };
-    absence = judgeAbsence(facts, absence);
+    absence = judgeAbsence({ ...facts, isInOwnState: () => false }, absence);
   }
 
   expect(absence?.finding?.kind).toBe(isFinding ? 'short' : undefined);
+});
+
+test("judgeAbsence: the node's own Raft state confirms only a repeated absence", () => {
+  const place = { node: NODE, entry: ENTRY, path: ENTRY.name, lastSeenGood: null };
+  const facts = { ...place, nowMs: 100, metadataMs: 90, isInOwnState: () => true };
+
+  const first = judgeAbsence(facts, undefined);
+
+  expect([first.finding, judgeAbsence(facts, first).finding?.kind]).toEqual([null, 'short']);
 });
