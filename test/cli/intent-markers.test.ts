@@ -1,6 +1,6 @@
 /* The commands on files report each intent marker once, unless they resolve it. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, existsSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runInProcess } from '../helpers/cli/in-process.js';
 import { schemaViolations } from '../helpers/cli/schema.js';
@@ -35,9 +35,31 @@ test('inspect does not call a copy with a marker unread', async () => {
   );
 });
 
-test('recover exits 0 once it has resolved its own marker', async () => {
-  const copy = writeCopy({ ...COPIES['an unsealed file'], RECOVERING: '' });
-  const line = ['recover', copy, '--apply', '--assume-stopped', '--no-quarantine', '--yes'];
-  expect((await runInProcess(line)).exitCode).toBe(0);
-  expect(existsSync(join(copy, 'RECOVERING'))).toBe(false);
+test.each(['', '/'])(
+  'recover of COPY%s exits 0 once it has resolved its own marker',
+  async (end) => {
+    const copy = writeCopy({ ...COPIES['an unsealed file'], RECOVERING: '' });
+    const line = ['recover', copy + end, '--apply', '--assume-stopped', '--no-quarantine', '--yes'];
+    expect((await runInProcess(line)).exitCode).toBe(0);
+    expect(existsSync(join(copy, 'RECOVERING'))).toBe(false);
+  },
+);
+
+test('a marker in a saved copy is no finding', async () => {
+  const copy = writeCopy(COPIES['a sealed file']);
+  cpSync(copy, `${copy}.bak`, { recursive: true });
+  writeFileSync(`${copy}.bak/RECOVERING`, '');
+
+  for (const command of ['inspect', 'dump'])
+    expect((await runInProcess([command, dirname(copy)])).exitCode, command).toBe(0);
+});
+
+test('with --to-offset, salvage exits 0 for an intact range beside a marker and a folder', async () => {
+  const copy = writeCopy({ ...COPIES['a sealed file'], SETTLING: '' });
+  const file = '00000000000000000000.log';
+  cpSync(join(copy, file), join(copy, 'bak', file));
+  const salvage = ['salvage', copy, '--format', 'ndjson', '--out', '-'];
+
+  expect((await runInProcess(salvage)).exitCode).toBe(1);
+  expect((await runInProcess([...salvage, '--to-offset', '2'])).exitCode).toBe(0);
 });

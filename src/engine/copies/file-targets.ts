@@ -306,7 +306,8 @@ class TargetSearch {
   *#filesOfCopy(copy: CopyFiles, segment: string): Generator<FileTarget> {
     const strayFiles = checkStrayFiles(this.#disk, copy.strayPaths, copy.fenced);
     this.problems.push(...copy.problems, ...strayFileProblems(strayFiles));
-    if (copy.unfinished !== null)
+    // No command finishes a change in a saved copy, so its marker is only a part of the backup.
+    if (copy.unfinished !== null && !isSavedCopy(this.#disk, copy.path))
       this.problems.push(interruptedCopyProblem(copy.path, copy.unfinished));
 
     const ignoredFiles = ignoredPaths(strayFiles);

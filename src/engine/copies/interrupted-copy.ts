@@ -1,4 +1,5 @@
 /* The finding of a reading command for a copy with an intent marker. */
+import { resolve } from 'node:path';
 import type { Problem } from '../runtime/problem.js';
 
 const UNFINISHED = 'EUNFINISHED';
@@ -24,5 +25,8 @@ export function withoutInterruptionsOf(
   copies: ReadonlySet<string>,
   problems: readonly Problem[],
 ): Problem[] {
-  return problems.filter((problem) => !isInterruption(problem) || !copies.has(problem.path));
+  const resolved = new Set(copies.values().map((path) => resolve(path)));
+  return problems.filter(
+    (problem) => !isInterruption(problem) || !resolved.has(resolve(problem.path)),
+  );
 }
