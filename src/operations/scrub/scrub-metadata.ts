@@ -28,9 +28,11 @@ export function readScrubMetadata(disk: Disk, { metadata, replays }: StateSource
     ...(snapshot?.takenAt === undefined ? [] : [snapshot.takenAt]),
     ...(raft ? [lastRaftChangeOf(raft)] : []),
   ];
+  // A minority may be cut off or stopped, so a new snapshot of its state can still list an expired segment.
+  const isAgeUnknown = times.includes(null) || snapshot?.isFromMinority === true;
   return {
     snapshot,
-    metadataMs: times.includes(null) ? null : Math.min(...times.map(Number)),
+    metadataMs: isAgeUnknown ? null : Math.min(...times.map(Number)),
     metadataProblems: newerMetadataProblems(raft),
   };
 }

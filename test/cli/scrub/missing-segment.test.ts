@@ -68,6 +68,13 @@ test("does not take another node's unchanged Raft state for a refresh", () => {
   expect(afterFirstAbsence().run(`${SCRUB} --metadata v/n2/ra`).status).toBe(0);
 });
 
+test('does not take a new snapshot of a Raft minority for a refresh', () => {
+  const cluster = afterFirstAbsence();
+  cluster.run('metadata v/n2 --out minority.json');
+
+  expect(cluster.run(`${SCRUB} --metadata minority.json`).status).toBe(0);
+});
+
 test('takes neither a new copy of the old snapshot nor a second file for a refresh', () => {
   const cluster = afterFirstAbsence();
   cluster.write('old.json', readFileSync(cluster.at('snapshot.json')));
