@@ -2,6 +2,7 @@
  * Turns targets, named nodes and metadata options into a `Cluster`. A target is a log directory, a volume, a
  * directory of volumes, or one of these on another host.
  */
+import { resolve } from 'node:path';
 import { sentenceList } from '../../basics/counting.js';
 import { parseOverrunPlan } from '../../documents/overrun-plan-document.js';
 import { knownNodes, searchTarget } from '../../engine/cluster/describe-target.js';
@@ -146,7 +147,7 @@ export async function findTargetVolumes(
     for (const volume of await searchTarget(disk, target))
       inTargets.push({ ...volume, target, host: null });
   }
-  const { volumes: local, others } = applyGivenNames(disk, inTargets, givenHere);
+  const { volumes: local, others } = applyGivenNames(disk, withoutRepeats(inTargets), givenHere);
   const described: Volume[] = [...remote.volumes, ...local];
 
   const resolved = withLogDirectories(disk, others, described);
@@ -164,6 +165,16 @@ export async function findTargetVolumes(
 
   const targets = texts.filter((text) => !remote.lostTargets.includes(text));
   return { targets, volumes, local, remote, otherNodes };
+}
+
+/**
+ * Omits a target that another target has already found. Example: `v` does not find the empty disk `v/n3`, so the
+ * advice names both. Once a plan has filled that disk, its undo still has both targets.
+ */
+function withoutRepeats(volumes: readonly TargetVolume[]): TargetVolume[] {
+  const nested = volumes.filter(({ isNested, owner }) => isNested && owner !== null);
+  const roots = new Set(nested.map(({ root }) => resolve(root)));
+  return volumes.filter(({ isNested, root }) => isNested || !roots.has(resolve(root)));
 }
 
 /**

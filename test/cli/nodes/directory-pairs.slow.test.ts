@@ -153,3 +153,12 @@ test.each([
   site.move(`v/n3/${stray}`, 'unused');
   repair(site, targets, '--rebuild-raft');
 });
+
+test('the targets that located an empty disk also undo its refill', () => {
+  const site = healthyCluster();
+  execSync('rm -r v/n3/*', { cwd: site.cwd });
+  repair(site, 'v v/n3', '--rebuild-raft');
+
+  expect(site.run('diagnose v v/n3').status).toBe(0);
+  expect(site.run('restore plan.json v v/n3 --apply --yes').status).toBe(0);
+});
