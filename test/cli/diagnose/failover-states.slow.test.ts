@@ -60,7 +60,8 @@ test.each(select(STATES, isDistinct).map((states) => [states]))(
       const isBlocked = [result, ...segments].some((one) => one.fenced_followers);
       // Records beyond the fences may be an overrun, so they put the snapshot in doubt.
       const isDoubted = result.errors.some(({ code }) => code === 'EMETADATA');
-      if (command.startsWith('settle')) expect(status).toBe(isOrphaned || isDoubted ? 1 : 0);
+      if (command.startsWith('settle'))
+        expect(status).toBe(isOrphaned || isBlocked || isDoubted ? 1 : 0);
       else if (isOrphaned || isBlocked) expect(status).toBe(1);
       return { isOrphaned, isBlocked };
     };
