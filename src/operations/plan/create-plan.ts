@@ -68,6 +68,7 @@ import { afterRemoval, segmentsToRemove } from './unlisted-segments.js';
 import { withRemovals } from '../../policy/segment/assess/diagnose-segment.js';
 import { offer } from '../../policy/commands/candidate.js';
 import { rank } from '../../policy/advice/next/candidates.js';
+import { segmentsAwaitingMount } from '../../policy/advice/steps/unmounted-seals.js';
 
 export interface PlanRequest extends PlanInvocation {
   readonly stagingBytes: number;
@@ -270,6 +271,8 @@ async function planSegments(
     discardsFrom(awaited, choices, outline)
   )
     return withoutPlan(controller, request, outline);
+  if (segmentsAwaitingMount(rough.review).length > 0)
+    return withoutPlan(controller, request, outline, trustDecisions(rough));
   if (rebuild && outline.start?.order.kind === 'forbidden')
     return withoutRebuild(controller, request, { ...outline, start: outline.start }, rough);
 
@@ -329,8 +332,7 @@ function withoutRebuild(
   outline: Diagnosis & { readonly start: StartDecision },
   examination: Examination,
 ): PlannedDiagnosis {
-  const open = openDecisions({ openSteps: [], ...trustableSegments(examination) });
-  const result = withoutPlan(controller, request, outline, combineDecisions(open));
+  const result = withoutPlan(controller, request, outline, trustDecisions(examination));
   if (!result.diagnosis.next?.length)
     throw refuseForbiddenResult(outline.start, examination.raftRemains);
   return result;
@@ -358,4 +360,9 @@ function requireKnownChoices(choices: PlanChoices, { snapshot, cluster }: Examin
     if (choices.prefer.some((one) => one.segment === segment && one.node !== node))
       throw new InvalidInputError(`--prefer ${segment}: expected one node, found two`);
   }
+}
+
+/** The ways on with `--trust-metadata`, for a diagnosis that has no plan. */
+function trustDecisions(examination: Examination): Remedy[] {
+  return combineDecisions(openDecisions({ openSteps: [], ...trustableSegments(examination) }));
 }

@@ -42,7 +42,13 @@ import {
   type LockedVolumes,
 } from './apply-repairs.js';
 import { checkNodeNames } from './check-node-names.js';
-import { guardRepair, additiveRepair, withoutMetadata, hiddenRepairs } from './metadata-guard.js';
+import {
+  guardRepair,
+  additiveRepair,
+  withoutMetadata,
+  hiddenRepairs,
+  type GuardOptions,
+} from './metadata-guard.js';
 import { withoutLagRefusals } from './live-segments.js';
 import { chooseNames, planTasks, type NodeToRepair, type TaskInputs } from './plan-tasks.js';
 import { repairScope, type RepairScope } from './put-back-scope.js';
@@ -88,6 +94,7 @@ import { checkAgainstMetadata, checkRequest, type RepairRequest } from './repair
 import { taskDonors } from './task-donors.js';
 import { writeOut } from './write-out.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
+import { requireMounted } from './unmounted-nodes.js';
 
 /** Callbacks and services supplied by the caller. */
 export interface RepairListener extends SessionListener {
@@ -140,14 +147,15 @@ export async function* repairStream(
     const changeOptions = { quarantine, run: request.run };
     const resumeOptions = { ...changeOptions, apply, preview, legalHold: listener.legalHold };
     const leftOvers: Problem[] = [];
-    const resumed = resumer(disk, { volumes, evidence }, request, resumeOptions, leftOvers);
+    const gate = { volumes, evidence };
+    const resumed = resumer(disk, gate, request, resumeOptions, leftOvers);
     const needs = new RepairCounter(emptyRoots(disk, nodes));
-    const review = reviewer(disk, evidence, request, listener, resumed);
+    const review = reviewer(disk, evidence, { ...request, runningNodes }, listener, resumed);
     const tasks = resumed(planTasks(disk, inputs, bySegment));
     const pendingStream = planSegments(disk, tasks, snapshot, review, needs, listener.runner);
     const isWritten = changes || out !== null;
     const results = isWritten
-      ? executeRepairs(disk, volumes, request, pendingStream, needs, changeOptions, listener)
+      ? executeRepairs(disk, gate, request, pendingStream, needs, changeOptions, listener)
       : pendingStream;
     const summary = emptyRepairSummary();
     const unproven: SegmentUnproven[] = [];
@@ -268,13 +276,21 @@ function mayHaveHoles(disk: Disk, { copies }: RepairTask): boolean {
 function reviewer(
   disk: Disk,
   evidence: SealEvidence,
-  { segments, isMetadataImplicit, apply, preview, warn }: RepairRequest,
+  {
+    segments,
+    isMetadataImplicit,
+    apply,
+    preview,
+    warn,
+    runningNodes,
+  }: RepairRequest & Pick<GuardOptions, 'runningNodes'>,
   { legalHold }: RepairListener,
   resumed: (tasks: Iterable<RepairTask>) => Iterable<RepairTask>,
 ): Review {
   const guardWith = (facts: SealEvidence) => (task: RepairTask, pending: PendingSegment) =>
     guardRepair(facts, task, pending, {
       segments,
+      runningNodes,
       mayHaveHoles: () => mayHaveHoles(disk, task),
       legalHold,
       warn,
@@ -337,7 +353,7 @@ async function* planSegments(
 /** Waits for all plans, then applies them in place or writes them to `out`. */
 async function* executeRepairs(
   disk: Disk,
-  volumes: LockedVolumes,
+  { volumes, evidence }: { readonly volumes: LockedVolumes; readonly evidence: SealEvidence },
   { nodes, out, yes, maxMend }: RepairRequest,
   pendingStream: AsyncIterable<PendingSegment>,
   needs: RepairCounter,
@@ -347,6 +363,7 @@ async function* executeRepairs(
   const pendingSegments: PendingSegment[] = [];
   for await (const pending of pendingStream) pendingSegments.push(pending);
   if (out === null) {
+    requireMounted(evidence, pendingSegments);
     if (!yes) refuseTooMany(nodesPastLimit(needs.nodes, maxMend));
     const applied = applyRepairs(disk, volumes, pendingSegments, changeOptions, listener);
     for await (const result of applied) {

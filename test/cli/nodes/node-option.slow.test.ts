@@ -221,7 +221,10 @@ describe('with Raft state', () => {
       const { at, run } = outage({ hasRaft: true });
       rmSync(at('v/c'), { recursive: true });
       mkdirSync(at('v/c'));
-      run(`diagnose ${inputs} --plan-out p.json --rebuild-raft`);
+      // The lost disk may have had the overruns of n1 too, so their seals need a confirmation.
+      const diagnose = `diagnose ${inputs} --plan-out p.json --rebuild-raft`;
+      const trust = run(diagnose).text.match(/--trust-metadata \S+/g) ?? [];
+      run([diagnose, ...trust].join(' '));
       const { status, text } = run(`apply p.json ${inputs} --confirm-volume ${N3} --apply --yes`);
       expect(status, text).toBe(0);
       expect(['log', `ra/${N3}`].filter((path) => !existsSync(at(`v/c/${path}`)))).toEqual([]);

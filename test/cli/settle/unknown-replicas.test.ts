@@ -1,5 +1,5 @@
 /* Records beyond a seal stay while the replicas with unknown records could complete a majority. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readdirSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { corrupt, frames, nodeOf } from '../../helpers/gate/metadata.js';
 import { copyPath, logPath, METADATA, outputOf, Site } from '../../helpers/gate/site.js';
@@ -175,17 +175,35 @@ describe('an empty mount point', () => {
     expect(logOn(site, 'n2')).toEqual(EXACT);
   });
 
-  test('keeps the overrun out of a plan, until the seal is confirmed', () => {
+  test('gets no plan, which would hide the missing mount, until the seal is confirmed', () => {
     const site = unmounted();
     const diagnose = `diagnose ${site.nodeOptions} ${METADATA} --plan-out plan.json`;
     const apply = `apply plan.json ${site.nodeOptions} --confirm-volume ${nodeOf('n3')} --apply --yes`;
-    expect(site.run(`${diagnose} --json`).stdout).toContain('"unmounted"');
-    site.run(apply);
-    expect(logOn(site, 'n2')).toEqual(OVERRUN);
+    expect(JSON.parse(site.run(`${diagnose} --json`).stdout)).toMatchObject({
+      undecided_seals: [{ cause: 'unmounted' }],
+      plan: null,
+      next: [{ command: expect.stringContaining(TRUST) as string, data_loss: true }],
+    });
 
     site.run(`${diagnose} ${TRUST}`);
     site.run(apply);
     expect([logOn(site, 'n2'), logOn(site, 'n3')]).toEqual([EXACT, EXACT]);
+  });
+
+  test('receives no copy of another segment, until the seal is confirmed', () => {
+    const site = unmounted();
+    const next = { seq: 1, start: 10, length: 5 };
+    site.writeMetadata([SEALED, next]);
+    for (const host of ['n1', 'n2']) site.write(logPath(host, next), frames(10, 15));
+    const inputs = `${site.nodeOptions} ${METADATA}`;
+
+    expect(site.run(`diagnose ${inputs} --steps`).stdout).not.toContain('--segment orders-r0-s1');
+    expect(unwrapped(site.run(`repair ${inputs}`).stderr)).toContain('Mount that volume');
+    expect(site.run(`repair ${inputs} --apply --yes`).status).toBe(4);
+    expect(readdirSync(site.at('v/n3/log'))).toEqual([]);
+
+    site.run(`repair ${inputs} --apply --yes ${TRUST}`);
+    expect(site.read(logPath('n3', next))).toEqual(frames(10, 15));
   });
 
   test('does not protect a blank tail', () => {

@@ -32,6 +32,7 @@ import { lacksLogDirectory } from '../../nodes/start/assess-volumes.js';
 import { awaitsMovedLog } from '../../nodes/start/start-hazards.js';
 import { addStrayFileSteps, awaitsStrayFile, addStrayFileReview } from './stray-file-steps.js';
 import { addUpgradeStep, canAdviseBesideNewerData, upgradeSteps } from './upgrade-steps.js';
+import { segmentsAwaitingMount } from './unmounted-seals.js';
 
 /**
  * Plans the recovery steps: collect missing inputs, resume interrupted commands, back up, repair,
@@ -121,6 +122,8 @@ function listSteps(diagnoses: readonly SegmentDiagnosis[], inputs: StepInputs): 
     // A command that cannot be resumed must not block the recovery of other segments.
     segments = segments.filter((segment) => copiesThatNeed([segment], 'finish').length === 0);
   }
+  const undecided = new Set(segmentsAwaitingMount(inputs));
+  if (undecided.size > 0) segments = segments.filter(({ segment }) => undecided.has(segment));
   return addRecovery(runbook, segments, savesRaftState);
 }
 
