@@ -94,6 +94,8 @@ export interface SavedOverrunPlan {
   readonly after: string | null;
   /** Includes those of `stray_actions`. */
   readonly actions: readonly PlannedAction[];
+  /** The copies on running nodes that were sampled as blank. */
+  readonly blankTails?: readonly SavedCopy[];
   /** The `after_seal` of each action that has one, by `SEGMENT/NODE`. */
   readonly samples: ReadonlyMap<string, string>;
   /** Absent in plans from earlier releases. */
@@ -178,6 +180,7 @@ export function parseOverrunPlan({ name, text }: SourceText): SavedOverrunPlan {
     exceededSeals: segments('exceeded_seals'),
     undecidedSeals: list('undecided_seals').map(readUndecidedSeal),
     unverifiedCopies: copies('unverified_copies'),
+    blankTails: copies('blank_tails'),
     fencedFollowers: copies('fenced_followers'),
     ...(root.has('hidden_overruns') && { hiddenOverruns: copies('hidden_overruns') }),
     ...(root.has('overruns') && { overruns: list('overruns').map(readOverrun) }),

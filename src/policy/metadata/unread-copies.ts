@@ -3,7 +3,10 @@ import { copyName } from '../../control-plane/copy-key.js';
 import type { SavedOverrunPlan } from '../../documents/overrun-plan-document.js';
 import type { CopyName } from '../overruns/orphaned-fence.js';
 
-type Batch = Pick<SavedOverrunPlan, 'actions' | 'overruns' | 'undecidedSeals' | 'samples'>;
+type Batch = Pick<
+  SavedOverrunPlan,
+  'actions' | 'overruns' | 'blankTails' | 'undecidedSeals' | 'samples'
+>;
 
 /**
  * Returns a function that lists, for one copy, the other nodes whose records beyond the seal `plan-overrun` did not
@@ -11,10 +14,11 @@ type Batch = Pick<SavedOverrunPlan, 'actions' | 'overruns' | 'undecidedSeals' | 
  *
  * - Inventories had only the sizes.
  * - The copy itself was sampled as blank. Blank tails are read in full only beside an overrun, so those of its peers
- *   may not have been read either. Example: n2 and n3 have each lost the pages at the seal, and have records after them.
+ *   may not have been read either, running or not. Example: n2 and n3 have each lost the pages at the seal, and have records after them.
  */
 export function unreadPeersIn(batch: Batch): (copy: CopyName) => string[] {
-  const oversized = Map.groupBy(batch.overruns ?? batch.actions, ({ segment }) => segment);
+  const candidates = [...(batch.overruns ?? batch.actions), ...(batch.blankTails ?? [])];
+  const oversized = Map.groupBy(candidates, ({ segment }) => segment);
   const bySize = new Map(
     batch.undecidedSeals
       .filter(({ cause }) => cause === 'sizes_only')

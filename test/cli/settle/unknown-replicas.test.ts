@@ -132,6 +132,29 @@ test.each<[string, Logs, Buffer]>([
   expect(logOn(site, 'n2').equals(expected), outputOf(result)).toBe(true);
 });
 
+test('--drop-rot on one host keeps records after lost pages beside a running peer with a blank tail', () => {
+  const site = siteOf([EXACT, LOST_PAGES, LOST_PAGES]);
+  site.saveBatch(`v ${METADATA}`);
+
+  // A batch lists the copy of a running node only in `blank_tails`.
+  const batch = JSON.parse(String(site.read('batch.json'))) as Record<
+    string,
+    { replica: string }[]
+  >;
+  const isRunning = ({ replica }: { replica: string }) => replica === nodeOf('n3');
+  const stopped = (key: string) => batch[key]?.filter((copy) => !isRunning(copy));
+  const blankTails = [{ replica: nodeOf('n3'), segment: 'orders-r0-s0' }];
+  const lists = {
+    actions: stopped('actions'),
+    overruns: stopped('overruns'),
+    blank_tails: blankTails,
+  };
+  site.write('batch.json', JSON.stringify({ ...batch, ...lists, unsettled: 1 }));
+
+  expect(settleOn(site, 'n2', '--drop-rot --apply').status).toBe(4);
+  expect(logOn(site, 'n2').equals(LOST_PAGES)).toBe(true);
+});
+
 describe('an empty mount point', () => {
   function unmounted(log: Buffer = OVERRUN): Site {
     const site = siteOf([EXACT, log, EXACT]);
