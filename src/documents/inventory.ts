@@ -94,7 +94,9 @@ export function readInventory(
   });
   const nodes = head.nodes.map(({ node, complete, isEmpty }, number): NodeCopies => {
     const ofNode = copies[number] ?? new Map<string, MeasuredCopy | null>();
-    return { node, copies: ofNode, complete, ...(isEmpty && { looksUnmounted: true }) };
+    // An inventory of sizes does not say whether the format marker is there.
+    const looksUnmounted = head.rule ? isEmpty : complete && ofNode.size === 0;
+    return { node, copies: ofNode, complete, ...(looksUnmounted && { looksUnmounted }) };
   });
   const ofNodes = head.nodes.flatMap((node) => node.problems);
   const { takenAt, cluster } = head;

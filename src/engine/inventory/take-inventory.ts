@@ -39,8 +39,6 @@ export interface NodeInventory {
   readonly complete: boolean;
   readonly copies: readonly CopyInventory[];
   readonly errors: readonly Problem[];
-  /** The log directory has neither a copy nor a format marker, so its volume may not be mounted. */
-  readonly empty?: true;
 }
 
 /**
@@ -68,15 +66,7 @@ export async function takeInventory(
         copies.push({ segment, shard: shardOf(path), ...inventoriedMeasures(copy) });
       },
     );
-    const { complete, looksUnmounted } = listing;
-    inventories.push({
-      node,
-      root,
-      complete,
-      copies,
-      errors,
-      ...(looksUnmounted && { empty: true }),
-    });
+    inventories.push({ node, root, complete: listing.complete, copies, errors });
   }
   return inventories;
 }
