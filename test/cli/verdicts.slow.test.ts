@@ -19,7 +19,7 @@ test('settle says that it compared nothing if the snapshot omits the overrun seg
   for (const host of site.hosts) site.write(logPath(host, NEXT), frames(5, 6));
   site.writeMetadata([NEXT]);
   expect(site.run(`settle v ${METADATA}`).stdout).toMatch(
-    /^No copy was compared.*Not in the metadata/s,
+    /^No copy was compared.*Skipped 3 copies that the metadata does not list/s,
   );
   editMetadata(site, 'orders', 'audit');
   expect(site.run(`settle v ${METADATA}`).stdout).toMatch(/^No copy was compared/);

@@ -264,7 +264,7 @@ describe.each([
 test('the backups of an undone refill are no error, although their log directory is gone', () => {
   const { at, run, succeed, backups } = cluster();
   rmSync(at('v/n3/log'), { recursive: true });
-  run('diagnose v --plan-out plan.json --rebuild-raft');
+  run('diagnose v --plan-out plan.json --rebuild-raft --trust-metadata orders-r0-s3');
   succeed('apply plan.json v --confirm-volume malachi@n3 --apply');
   succeed('restore plan.json v --apply');
   expect(readdirSync(at('v/n3'))).toEqual(['ra']);
