@@ -108,7 +108,7 @@ function clusterHeadline(diagnosis: Diagnosis, total: string): Headline {
     return {
       tone: 'work',
       verdict:
-        'The Raft state of the failed first boot was moved aside, and no node has a segment. The nodes will form a new cluster',
+        'The Raft state of the failed first boot was moved aside, and no given node has a segment. Only if that holds for all nodes, start them to form a new cluster',
     };
   if (summary.segments === 0)
     return {
