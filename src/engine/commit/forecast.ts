@@ -8,7 +8,7 @@ import { logRootOfCopy } from '../copies/log-root.js';
 import { orProblem, type Problem } from '../runtime/problem.js';
 import { forecastSpace, type SpaceNeed } from './space.js';
 import { requireWritable } from './writable.js';
-import type { NodeAccess } from './write-session.js';
+import type { WatchedFiles } from '../../disk/watched-files.js';
 
 /**
  * Reports the log directories that cannot be locked, and the read-only or full volumes.
@@ -45,7 +45,7 @@ export function forecastRefusal(
   disk: Disk,
   copies: readonly string[],
   { apply, assumeStopped }: Readonly<Record<'apply' | 'assumeStopped', boolean>>,
-  nodes: Iterable<NodeAccess> = [],
+  nodes: Iterable<WatchedFiles & { readonly realRoot: string }> = [],
 ): Prediction {
   if (apply || assumeStopped) return {};
 
