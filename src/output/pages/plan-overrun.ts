@@ -53,6 +53,7 @@ import { possiblyExpiredSentences } from '../expiry-text.js';
 import { restLine } from '../long-lists.js';
 import { shortCounts, shortState, sizeSentences, sizeTable } from './copy-sizes.js';
 import { beforeStart } from './follow-ups.js';
+import { isInterruption } from '../../engine/copies/interrupted-copy.js';
 
 const AFTER_SEAL_LABELS: Readonly<Record<AfterSeal, string>> = {
   records: 'records',
@@ -113,7 +114,7 @@ function verdictOf(batch: OverrunPlanResult, style: Style): string {
   const failedPaths = batch.errors.filter(({ exitCode }) => exitCode > 1).length;
   if (failedPaths > 0) clauses.push(`${count(failedPaths, 'path')} could not be measured`);
 
-  const interrupted = batch.errors.filter(({ code }) => code === 'EUNFINISHED').length;
+  const interrupted = batch.errors.filter(isInterruption).length;
   if (interrupted > 0) clauses.push(`found ${count(interrupted, 'interrupted change')}`);
 
   clauses.push(...unverifiedClauses(batch));

@@ -55,6 +55,7 @@ test('apply and restore need it too', () => {
   expect([run(site, 'apply plan.json --apply --yes').status, logOf(site)]).toEqual([4, OVERRUN]);
 
   run(site, `settle ${site.nodeOptions} ${METADATA} --apply --assume-stopped`);
+  expect(run(site, 'restore malachi-quarantine').stderr).toContain('--apply would fail');
   expect([run(site, 'restore malachi-quarantine --apply').status, logOf(site)]).toEqual([4, EXACT]);
 });
 
