@@ -16,10 +16,13 @@ import type { RepairRequest } from './repair-request.js';
  */
 export function checkNodeNames(
   disk: Disk,
-  { apply, out, yes }: RepairRequest,
+  { apply, out, yes, segments }: RepairRequest,
   { nodes, snapshot, runningNodes = [] }: TaskInputs,
 ): Problem[] {
   if (yes || out !== null || !snapshot) return [];
+
+  // As in a diagnosis, selected segments say nothing about a volume. The directories may be exports of only those.
+  if (segments.length > 0) return [];
 
   const volumes = nodes.flatMap(({ access: { node, root }, listing }) => {
     if (!listing?.complete) return [];
