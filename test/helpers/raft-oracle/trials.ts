@@ -185,7 +185,10 @@ export class Cluster {
     return orRefusal(async () => {
       const draft = await hosts.plan(SALVAGE, access);
       const { diagnosis } = draft;
-      if (!draft.plan) throw new Error(`no plan: ${JSON.stringify(diagnosis.steps)}`);
+      // Beside an empty log directory, the confirmation comes before any plan.
+      const awaitsMount = diagnosis.undecidedSeals?.some(({ cause }) => cause === 'unmounted');
+      if (!draft.plan && !awaitsMount)
+        throw new Error(`no plan: ${JSON.stringify(diagnosis.steps)}`);
       const fillLost = (diagnosis.consumerGroups ?? []).map(({ segment }) => segment);
       const trustMetadata = diagnosis.exceededSeals ?? [];
       const isDecided = fillLost.length + trustMetadata.length > 0;
