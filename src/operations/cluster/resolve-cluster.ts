@@ -171,10 +171,11 @@ export async function findTargetVolumes(
  * Omits a target that another target has already found. Example: `v` does not find the empty disk `v/n3`, so the
  * advice names both. Once a plan has filled that disk, its undo still has both targets.
  */
-function withoutRepeats(volumes: readonly TargetVolume[]): TargetVolume[] {
+function withoutRepeats<Found extends TargetVolume>(volumes: readonly Found[]): Found[] {
+  const placeOf = ({ host, root }: Found) => (host === null ? resolve(root) : `${host}:${root}`);
   const nested = volumes.filter(({ isNested, owner }) => isNested && owner !== null);
-  const roots = new Set(nested.map(({ root }) => resolve(root)));
-  return volumes.filter(({ isNested, root }) => isNested || !roots.has(resolve(root)));
+  const places = new Set(nested.map(placeOf));
+  return volumes.filter((volume) => volume.isNested || !places.has(placeOf(volume)));
 }
 
 /**
@@ -361,7 +362,7 @@ async function locateRemotely(
     lost.some(({ name, problem }) => name === labelOf(target) && problem.path === target.path),
   );
   return {
-    volumes,
+    volumes: withoutRepeats(volumes),
     failures: failures.filter((failure) => !lost.includes(failure)),
     lostTargets: lostTargets.map(({ text }) => text),
     knownNodes: () => remoteKnownNodes(controller, volumes),

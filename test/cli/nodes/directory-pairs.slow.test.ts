@@ -154,11 +154,16 @@ test.each([
   repair(site, targets, '--rebuild-raft');
 });
 
-test('the targets that located an empty disk also undo its refill', () => {
-  const site = healthyCluster();
-  execSync('rm -r v/n3/*', { cwd: site.cwd });
-  repair(site, 'v v/n3', '--rebuild-raft');
+test.each(['local', 'remote'])(
+  'the %s targets that located an empty disk also undo its refill',
+  (access) => {
+    const site = healthyCluster();
+    execSync('rm -r v/n3/*', { cwd: site.cwd });
+    const parent = access === 'local' ? 'v' : `backup:${site.at('v')}`;
+    const targets = `${parent} ${parent}/n3`;
+    repair(site, targets, '--rebuild-raft');
 
-  expect(site.run('diagnose v v/n3').status).toBe(0);
-  expect(site.run('restore plan.json v v/n3 --apply --yes').status).toBe(0);
-});
+    expect(site.run(`diagnose ${targets}`).status).toBe(0);
+    expect(site.run(`restore plan.json ${targets} --apply --yes`).status).toBe(0);
+  },
+);
