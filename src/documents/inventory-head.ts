@@ -36,8 +36,8 @@ export interface InventoryNode {
   readonly node: string;
   readonly root: string | null;
   readonly complete: boolean;
-  /** The log directory contained no Malachi files. Earlier releases do not record this. */
-  readonly isEmpty: boolean;
+  /** The log directory contained no Malachi files. `null` if the inventory does not say. */
+  readonly isEmpty: boolean | null;
   readonly problems: readonly InventoryProblem[];
 }
 
@@ -182,7 +182,7 @@ function readNode(element: JsonNode): InventoryNode {
     node,
     root: typeof root === 'string' ? root : null,
     complete,
-    isEmpty: element.field('empty').value === true,
+    isEmpty: element.has('empty') ? element.field('empty').value === true : null,
     problems,
   };
 }

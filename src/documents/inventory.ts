@@ -94,8 +94,8 @@ export function readInventory(
   });
   const nodes = head.nodes.map(({ node, complete, isEmpty }, number): NodeCopies => {
     const ofNode = copies[number] ?? new Map<string, MeasuredCopy | null>();
-    // An inventory of sizes does not say whether the format marker is there.
-    const looksUnmounted = head.rule ? isEmpty : complete && ofNode.size === 0;
+    // The sizes from an earlier release do not say whether the format marker is there.
+    const looksUnmounted = isEmpty ?? (!head.rule && complete && ofNode.size === 0);
     return { node, copies: ofNode, complete, ...(looksUnmounted && { looksUnmounted }) };
   });
   const ofNodes = head.nodes.flatMap((node) => node.problems);

@@ -20,6 +20,7 @@ export const NODE_INVENTORY_WEIGHTS: Weights<NodeInventory> = {
   node: 'informs',
   root: 'informs',
   copies: 'informs',
+  empty: 'informs',
 };
 
 const NODE_END_WEIGHTS: Weights<Extract<RecordsPart, { kind: 'node_end' }>> = {

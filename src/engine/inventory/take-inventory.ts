@@ -39,6 +39,8 @@ export interface NodeInventory {
   readonly complete: boolean;
   readonly copies: readonly CopyInventory[];
   readonly errors: readonly Problem[];
+  /** Present if there is no copy: whether the format marker is missing too, as on an empty mount point. */
+  readonly empty?: boolean;
 }
 
 /**
@@ -66,7 +68,8 @@ export async function takeInventory(
         copies.push({ segment, shard: shardOf(path), ...inventoriedMeasures(copy) });
       },
     );
-    inventories.push({ node, root, complete: listing.complete, copies, errors });
+    const emptiness = copies.length === 0 && { empty: listing.looksUnmounted };
+    inventories.push({ node, root, complete: listing.complete, copies, errors, ...emptiness });
   }
   return inventories;
 }
