@@ -27,12 +27,10 @@ import { exceededAmong } from './exceeded-copies.js';
 import { chooseNames, tasksOf, type TaskInputs } from './plan-tasks.js';
 import { jobFor, repairJob } from './repair-job.js';
 import { pendingSegmentOf, type PendingSegment } from './segment-result.js';
-import { refuseRefill } from './unmounted-nodes.js';
 
 export interface GuardOptions {
   /** The segments that the operator has selected. */
   readonly segments: readonly string[];
-  readonly runningNodes: readonly string[];
   /** `false` saves `authorize` listing the copies again. */
   readonly mayHaveHoles: () => boolean;
   readonly legalHold?: ((topic: string) => void) | undefined;
@@ -44,7 +42,7 @@ export function guardRepair(
   evidence: SealEvidence,
   task: RepairTask,
   pending: PendingSegment,
-  { segments: selected, runningNodes, mayHaveHoles, legalHold, warn }: GuardOptions,
+  { segments: selected, mayHaveHoles, legalHold, warn }: GuardOptions,
 ): PendingSegment {
   const { snapshot, own, check, expiry } = evidence;
   const { segment } = task;
@@ -100,9 +98,7 @@ export function guardRepair(
     return withheld(skip('the metadata may be stale'), refusalText(advice, snapshot), advice);
   }
 
-  const protection =
-    refuseRefill(evidence, task, pending, runningNodes) ??
-    protectOverruns(evidence, task, pending, problems.length > 0, warn);
+  const protection = protectOverruns(evidence, task, pending, problems.length > 0, warn);
   if (protection) {
     // It is not withheld, because a second attempt without metadata would spread the records beyond the seal.
     const skipped = { ...skip('a majority may exceed the seal'), problems };

@@ -42,13 +42,7 @@ import {
   type LockedVolumes,
 } from './apply-repairs.js';
 import { checkNodeNames } from './check-node-names.js';
-import {
-  guardRepair,
-  additiveRepair,
-  withoutMetadata,
-  hiddenRepairs,
-  type GuardOptions,
-} from './metadata-guard.js';
+import { guardRepair, additiveRepair, withoutMetadata, hiddenRepairs } from './metadata-guard.js';
 import { withoutLagRefusals } from './live-segments.js';
 import { chooseNames, planTasks, type NodeToRepair, type TaskInputs } from './plan-tasks.js';
 import { repairScope, type RepairScope } from './put-back-scope.js';
@@ -94,7 +88,7 @@ import { checkAgainstMetadata, checkRequest, type RepairRequest } from './repair
 import { taskDonors } from './task-donors.js';
 import { writeOut } from './write-out.js';
 import { provesRecords } from '../../control-plane/consumer-positions.js';
-import { requireMounted } from './unmounted-nodes.js';
+import { refillGuard } from './unmounted-nodes.js';
 
 /** Callbacks and services supplied by the caller. */
 export interface RepairListener extends SessionListener {
@@ -147,15 +141,14 @@ export async function* repairStream(
     const changeOptions = { quarantine, run: request.run };
     const resumeOptions = { ...changeOptions, apply, preview, legalHold: listener.legalHold };
     const leftOvers: Problem[] = [];
-    const gate = { volumes, evidence };
-    const resumed = resumer(disk, gate, request, resumeOptions, leftOvers);
+    const resumed = resumer(disk, { volumes, evidence }, request, resumeOptions, leftOvers);
     const needs = new RepairCounter(emptyRoots(disk, nodes));
-    const review = reviewer(disk, evidence, { ...request, runningNodes }, listener, resumed);
+    const review = reviewer(disk, evidence, request, listener, resumed);
     const tasks = resumed(planTasks(disk, inputs, bySegment));
     const pendingStream = planSegments(disk, tasks, snapshot, review, needs, listener.runner);
     const isWritten = changes || out !== null;
     const results = isWritten
-      ? executeRepairs(disk, gate, request, pendingStream, needs, changeOptions, listener)
+      ? executeRepairs(disk, volumes, request, pendingStream, needs, changeOptions, listener)
       : pendingStream;
     const summary = emptyRepairSummary();
     const unproven: SegmentUnproven[] = [];
@@ -276,21 +269,13 @@ function mayHaveHoles(disk: Disk, { copies }: RepairTask): boolean {
 function reviewer(
   disk: Disk,
   evidence: SealEvidence,
-  {
-    segments,
-    isMetadataImplicit,
-    apply,
-    preview,
-    warn,
-    runningNodes,
-  }: RepairRequest & Pick<GuardOptions, 'runningNodes'>,
+  { segments, isMetadataImplicit, apply, preview, warn, without }: RepairRequest,
   { legalHold }: RepairListener,
   resumed: (tasks: Iterable<RepairTask>) => Iterable<RepairTask>,
 ): Review {
   const guardWith = (facts: SealEvidence) => (task: RepairTask, pending: PendingSegment) =>
     guardRepair(facts, task, pending, {
       segments,
-      runningNodes,
       mayHaveHoles: () => mayHaveHoles(disk, task),
       legalHold,
       warn,
@@ -303,12 +288,14 @@ function reviewer(
     );
     return refusal ? toProblem(directory, refusal) : null;
   };
+  const refuseRefill = refillGuard(evidence, without);
   return async (task, pending) => {
     let guarded = guardWith(evidence)(task, pending);
     if (guarded.isWithheld && isMetadataImplicit) {
       const guard = guardWith(evidenceOf({ snapshot: null, own: evidence.own }, evidence.files));
       guarded = await additiveRepair(disk, resumed([withoutMetadata(task)]), guarded, guard);
     }
+    if (!task.out) guarded = withRefusals(guarded, refuseRefill);
     return preview ? withRefusals(guarded, unconfirmed) : guarded;
   };
 }
@@ -353,7 +340,7 @@ async function* planSegments(
 /** Waits for all plans, then applies them in place or writes them to `out`. */
 async function* executeRepairs(
   disk: Disk,
-  { volumes, evidence }: { readonly volumes: LockedVolumes; readonly evidence: SealEvidence },
+  volumes: LockedVolumes,
   { nodes, out, yes, maxMend }: RepairRequest,
   pendingStream: AsyncIterable<PendingSegment>,
   needs: RepairCounter,
@@ -363,7 +350,6 @@ async function* executeRepairs(
   const pendingSegments: PendingSegment[] = [];
   for await (const pending of pendingStream) pendingSegments.push(pending);
   if (out === null) {
-    requireMounted(evidence, pendingSegments);
     if (!yes) refuseTooMany(nodesPastLimit(needs.nodes, maxMend));
     const applied = applyRepairs(disk, volumes, pendingSegments, changeOptions, listener);
     for await (const result of applied) {

@@ -1,42 +1,34 @@
 /* Keeps a repair from filling an empty log directory that could hide a majority. See `segmentsAwaitingMount`. */
-import type { RepairTask } from '../../engine/repair/repair-task.js';
-import { RefusedError } from '../../errors.js';
-import type { Refusal, SealEvidence } from '../../policy/metadata/authorize.js';
-import { refuseTruncation } from '../../policy/metadata/protected-overruns.js';
-import { exceededAmong } from './exceeded-copies.js';
-import type { PendingSegment } from './segment-result.js';
+import { namesText } from '../../basics/counting.js';
+import { DATA_LOSS } from '../../basics/next-command.js';
+import { shellWord } from '../../basics/safe-text.js';
+import type { Problem } from '../../engine/runtime/problem.js';
+import type { SealEvidence } from '../../policy/metadata/authorize.js';
+import { segmentsHiddenBy } from '../../policy/metadata/protected-overruns.js';
+import { TRUST_FLAG } from '../../policy/metadata/staleness.js';
+import type { CopyRebuild } from '../../policy/segment/model/rebuild.js';
 
-function refilledNodes({ files }: SealEvidence, { rebuilds }: PendingSegment): string[] {
-  const nodes = rebuilds.flatMap((rebuild) => rebuild?.node ?? []);
-  return nodes.filter((node) => files.unmountedNodes?.includes(node));
-}
-
-/** @param running no command truncates the copies of these nodes, so their overruns do not delay a refill. */
-export function refuseRefill(
+/**
+ * Returns a function that gives the refusal for a rebuild, or `null`. Any copy makes the directory look mounted, so
+ * every seal of the node counts, whichever segments the repair selects.
+ *
+ * @param without the nodes whose disks the operator has declared lost.
+ */
+export function refillGuard(
   evidence: SealEvidence,
-  task: RepairTask,
-  pending: PendingSegment,
-  running: readonly string[],
-): Refusal | null {
-  if (!pending.hasOverrun || task.out) return null;
+  without: readonly string[],
+): (rebuild: CopyRebuild) => Problem | null {
+  const hidden = new Map<string, string[]>();
+  return ({ node, directory }) => {
+    if (!evidence.files.unmountedNodes?.includes(node) || without.includes(node)) return null;
 
-  const refilled = refilledNodes(evidence, pending);
-  const exceeded = exceededAmong(evidence, task, refilled);
-  if (exceeded?.evidence !== 'unmounted') return null;
+    const segments = hidden.getOrInsertComputed(node, () => segmentsHiddenBy(node, evidence));
+    if (segments.length === 0) return null;
 
-  const isAtRisk = exceeded.excesses
-    .entries()
-    .some(([node, excess]) => excess !== 'unmounted' && !running.includes(node));
-  return isAtRisk
-    ? refuseTruncation(evidence, { segment: task.segment }, exceeded, refilled)
-    : null;
-}
-
-/** @throws RefusedError `EMETADATA` if one segment waits for a volume, and the repair of another would write to it. */
-export function requireMounted(evidence: SealEvidence, segments: readonly PendingSegment[]): void {
-  const waiting = segments
-    .flatMap(({ problems }) => problems)
-    .find(({ advice }) => advice?.wayOut === 'unmounted_majority');
-  if (waiting && segments.some((pending) => refilledNodes(evidence, pending).length > 0))
-    throw new RefusedError(waiting.code, `refused: ${waiting.message}`);
+    const trust = segments.map((segment) => `${TRUST_FLAG} ${shellWord(segment)}`).join(' ');
+    const message =
+      `the log directory is empty, and its volume could complete a majority with records beyond the seal of ${namesText(segments)}. ` +
+      `Mount that volume, and run the command again. ${DATA_LOSS}only if the disk was replaced, confirm those seals with ${trust}`;
+    return { path: directory, code: 'EMETADATA', message, exitCode: 4 };
+  };
 }

@@ -96,6 +96,20 @@ export function isOtherHistory(
   return strayTime !== undefined && replicaTimes.length > 0 && !replicaTimes.includes(strayTime);
 }
 
+/** Lists the unconfirmed seals for which the empty log directory of `node` could complete a majority. */
+export function segmentsHiddenBy(node: string, evidence: SealEvidence): string[] {
+  const { snapshot, files, trusted } = evidence;
+  const isHidden = (segment: string): boolean => {
+    const copies = probedCopies(files, segment);
+    const exceeded = findExceededSeal(evidence, { segment }, copies, 'beside_overrun');
+    return exceeded?.evidence === 'unmounted' && exceeded.isProtected;
+  };
+  return (snapshot?.segments ?? [])
+    .filter(({ state, replicaSet }) => state === 'sealed' && replicaSet.includes(node))
+    .map(({ name }) => name)
+    .filter((segment) => !isTrusted(segment, trusted, snapshot) && isHidden(segment));
+}
+
 /** The copies of a segment, for a caller that has not measured them. */
 export function probedCopies({ copiesOf }: ClusterFiles, segment: string): ReplicaCopy[] {
   return copiesOf(segment).map((probe) => ({

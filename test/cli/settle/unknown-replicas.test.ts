@@ -221,12 +221,45 @@ describe('an empty mount point', () => {
     const inputs = `${site.nodeOptions} ${METADATA}`;
 
     expect(site.run(`diagnose ${inputs} --steps`).stdout).not.toContain('--segment orders-r0-s1');
-    expect(unwrapped(site.run(`repair ${inputs}`).stderr)).toContain('Mount that volume');
-    expect(site.run(`repair ${inputs} --apply --yes`).status).toBe(4);
+    for (const options of ['', ' --apply --yes', ' --apply --yes --segment orders-r0-s1']) {
+      const { status, stdout } = site.run(`repair ${inputs}${options}`);
+      expect([status, unwrapped(stdout)]).toEqual([
+        4,
+        expect.stringMatching(`Mount that volume.*DATA LOSS: .*${TRUST}`),
+      ]);
+    }
     expect(readdirSync(site.at('v/n3/log'))).toEqual([]);
 
     site.run(`repair ${inputs} --apply --yes ${TRUST}`);
     expect(site.read(logPath('n3', next))).toEqual(frames(10, 15));
+  });
+
+  test('receives no copy beside records beyond an empty seal, which needs no repair itself', () => {
+    const site = unmounted(EXACT);
+    const empty = { seq: 1, start: 10, length: 0 };
+    site.writeMetadata([SEALED, empty]);
+    site.write(logPath('n2', empty), frames(10, 15));
+
+    expect(site.run(`repair ${site.nodeOptions} ${METADATA} --apply --yes`).status).toBe(4);
+    expect(readdirSync(site.at('v/n3/log'))).toEqual([]);
+  });
+
+  test('is presumed in the inventory of an earlier release, which lacks the key', () => {
+    const site = unmounted();
+    const inventories = takeInventories(site);
+    site.write('n3.json', String(site.read('n3.json')).replace(/,\s*"empty": ?true/, ''));
+    expect(String(site.read('n3.json'))).not.toContain('"empty"');
+    site.saveBatch(`${inventories} ${METADATA}`);
+
+    expect(settleOn(site, 'n2', '--apply').status).toBe(4);
+  });
+
+  test('differs in an inventory of sizes from a mounted volume without copies', () => {
+    const site = siteOf([EXACT, OVERRUN, EXACT]);
+    site.remove(copyPath('n3', SEALED));
+    site.saveBatch(`${takeInventories(site)} ${METADATA}`);
+
+    expect([settleOn(site, 'n2', '--apply').status, logOn(site, 'n2')]).toEqual([0, EXACT]);
   });
 
   test('does not protect a blank tail', () => {

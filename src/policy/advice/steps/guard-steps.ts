@@ -50,10 +50,21 @@ export function guardStep(step: Step, staleness: ReadonlyMap<string, StalenessRe
   const staleSegments = step.segments.filter((segment) => staleness.has(segment));
   if (staleSegments.length === 0) return step;
   const isStale = (segment: string): boolean => staleness.has(segment);
-  const trusting = (command: Command): Command =>
-    isCall(command, 'repair', 'settle')
-      ? withOptions(command, optionsOf(TRUST_FLAG, targetsOf(command, step).filter(isStale)))
-      : command;
+  // A repair fills an empty log directory only once all the seals that wait for it are confirmed.
+  const awaitingMount = [...staleness].flatMap(([segment, reason]) =>
+    reason === 'unmounted_majority' ? segment : [],
+  );
+  const trusting = (command: Command): Command => {
+    if (!isCall(command, 'repair', 'settle')) return command;
+
+    const trusted = targetsOf(command, step).filter(isStale);
+    const isRefill =
+      command.name === 'repair' && trusted.some((one) => awaitingMount.includes(one));
+    return withOptions(
+      command,
+      optionsOf(TRUST_FLAG, isRefill ? [...new Set([...trusted, ...awaitingMount])] : trusted),
+    );
+  };
 
   const commands: Command[] = [];
   const guarded: Command[] = [];
