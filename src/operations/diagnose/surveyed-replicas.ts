@@ -12,8 +12,12 @@ import type { Seal } from '../../control-plane/seal.js';
 type Readings = ReadonlyMap<string, CopyReading>;
 
 /** Only an intact overrun or a read error can protect a copy, so any other fault needs no further read. */
-export function mayBeExceeded({ copies }: ComparedFacts, readings: Readings, seal: Seal): boolean {
-  return [...copies].some(
+export function mayBeExceeded(
+  { copies, strays }: ComparedFacts,
+  readings: Readings,
+  seal: Seal,
+): boolean {
+  return [...copies, ...strays].some(
     ([node, holding]) =>
       hasReadError(holding, readings.get(node)) || compareWithSeal(holding, seal) === 'exceeds',
   );

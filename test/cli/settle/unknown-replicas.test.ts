@@ -244,6 +244,23 @@ describe('an empty mount point', () => {
     expect(readdirSync(site.at('v/n3/log'))).toEqual([]);
   });
 
+  test('gets no plan beside the overrun of a node that is no longer a replica', () => {
+    const site = unmounted();
+    site.writeMetadata([
+      { ...SEALED, replicas: ['n1', 'n3'] },
+      { seq: 1, start: 10, length: null },
+    ]);
+
+    const { stdout } = site.run(
+      `diagnose ${site.nodeOptions} ${METADATA} --plan-out plan.json --json`,
+    );
+
+    expect(JSON.parse(stdout)).toMatchObject({
+      undecided_seals: [{ cause: 'unmounted' }],
+      plan: null,
+    });
+  });
+
   test('is presumed in the inventory of an earlier release, which lacks the key', () => {
     const site = unmounted();
     const inventories = takeInventories(site);
