@@ -25,10 +25,18 @@ export function refillGuard(
     const segments = hidden.getOrInsertComputed(node, () => segmentsHiddenBy(node, evidence));
     if (segments.length === 0) return null;
 
-    const trust = segments.map((segment) => `${TRUST_FLAG} ${shellWord(segment)}`).join(' ');
     const message =
       `the log directory is empty, and its volume could complete a majority with records beyond the seal of ${namesText(segments)}. ` +
-      `Mount that volume, and run the command again. ${DATA_LOSS}only if the disk was replaced, confirm those seals with ${trust}`;
+      `Mount that volume, and run the command again. ${adviceIfReplaced(segments, evidence)}`;
     return { path: directory, code: 'EMETADATA', message, exitCode: 4 };
   };
+}
+
+function adviceIfReplaced(segments: readonly string[], { snapshot }: SealEvidence): string {
+  // No option confirms a seal that the surviving Raft state leaves uncertain. A rebuild decides it.
+  if (segments.some((segment) => snapshot?.byName.get(segment)?.uncertain))
+    return 'If the disk was replaced, follow "malachi diagnose" on all volumes';
+
+  const trust = segments.map((segment) => `${TRUST_FLAG} ${shellWord(segment)}`).join(' ');
+  return `${DATA_LOSS}only if the disk was replaced, add ${trust} to confirm each seal`;
 }
