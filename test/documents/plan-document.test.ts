@@ -33,6 +33,7 @@ test('parses a saved plan without losing integer precision', () => {
   expect(parseOverrunPlan({ name: 'plan.json', text: plan() })).toEqual({
     batchSize: 64n,
     after: null,
+    blankTails: [],
     actions: [
       {
         replica: 'malachi@n3',

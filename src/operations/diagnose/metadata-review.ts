@@ -208,11 +208,18 @@ function addMajority(
 ): void {
   const { segment } = facts;
   const entry = evidence.snapshot?.byName.get(segment);
-  if (entry?.state !== 'sealed' || !mayBeExceeded(facts, readings, sealOf(entry))) return;
+  if (entry?.state !== 'sealed') return;
+
+  const isOnReplica = mayBeExceeded(facts.copies, readings, sealOf(entry));
+  if (!isOnReplica && !mayBeExceeded(facts.strays, readings, sealOf(entry))) return;
 
   const replicas = surveyedReplicas(facts, readings, evidence.files.copiesOf(segment));
   const unreadNodes = facts.notSupplied.filter((node) => !without.includes(node));
   const exceeded = findExceededSeal(evidence, { segment, unreadNodes }, replicas);
+
+  // Strays alone delay no start, because their own step saves them. But they do keep an empty volume from being filled.
+  if (!isOnReplica && exceeded?.evidence !== 'unmounted') return;
+
   if (!exceeded) {
     findings.minorityOverruns.set(segment, overrunNodes(facts, sealOf(entry)));
     return;

@@ -13,11 +13,11 @@ type Readings = ReadonlyMap<string, CopyReading>;
 
 /** Only an intact overrun or a read error can protect a copy, so any other fault needs no further read. */
 export function mayBeExceeded(
-  { copies, strays }: ComparedFacts,
+  copies: ComparedFacts['copies'],
   readings: Readings,
   seal: Seal,
 ): boolean {
-  return [...copies, ...strays].some(
+  return [...copies].some(
     ([node, holding]) =>
       hasReadError(holding, readings.get(node)) || compareWithSeal(holding, seal) === 'exceeds',
   );
