@@ -217,8 +217,9 @@ function addMajority(
   const unreadNodes = facts.notSupplied.filter((node) => !without.includes(node));
   const exceeded = findExceededSeal(evidence, { segment, unreadNodes }, replicas);
 
-  // Strays alone delay no start, because their own step saves them. But they do keep an empty volume from being filled.
-  if (!isOnReplica && exceeded?.evidence !== 'unmounted') return;
+  // Strays alone delay no start, because their own step saves them. But they do wait for a replica that is missing.
+  const lacksReplica = exceeded?.evidence === 'unmounted' || exceeded?.evidence === 'unread';
+  if (!isOnReplica && !lacksReplica) return;
 
   if (!exceeded) {
     findings.minorityOverruns.set(segment, overrunNodes(facts, sealOf(entry)));

@@ -293,6 +293,23 @@ describe('an empty mount point', () => {
   });
 });
 
+test('a plan keeps the overrun of a former replica beside a replica that was not given', () => {
+  const site = siteOf([EXACT, OVERRUN, OVERRUN]);
+  site.writeMetadata([
+    { ...SEALED, replicas: ['n1', 'n3'] },
+    { seq: 1, start: 10, length: null },
+  ]);
+  const given = `${named('n1')} ${named('n2')}`;
+  const planAndApply = (options: string): Buffer => {
+    site.run(`diagnose ${given} ${METADATA} --plan-out plan.json${options}`);
+    site.run(`apply plan.json ${given} --apply --yes`);
+    return logOn(site, 'n2');
+  };
+
+  expect(planAndApply('')).toEqual(OVERRUN);
+  expect(planAndApply(` --without ${nodeOf('n3')}`)).toEqual(EXACT);
+});
+
 describe('a repair of one node', () => {
   const REPAIR = `repair ${named('n2')} --donor v/n1/log ${METADATA}`;
 
