@@ -43,6 +43,13 @@ const nodes = (a: string, b: string, c: string): string =>
 const LOGS = nodes('v/a/log', 'v/b/log', 'v/c/log');
 const VOLUMES = nodes('v/a', 'v/b', 'v/c');
 
+/** The lost disk may have had the overruns of n1 too, so their seals need a confirmation. */
+function planBesideLostDisk(run: (line: string) => { text: string }, inputs: string): void {
+  const diagnose = `diagnose ${inputs} --plan-out p.json`;
+  const trust = run(diagnose).text.match(/--trust-metadata \S+/g) ?? [];
+  run([diagnose, ...trust].join(' '));
+}
+
 describe('without Raft state', () => {
   test.each(['plan-overrun', 'settle', 'diagnose', 'compare', 'repair'])(
     '%s takes the names beside the target, and its next commands keep both',
@@ -168,6 +175,7 @@ describe('with Raft state', () => {
       const { at, run } = outage({ hasRaft: true });
       rmSync(at('v/c'), { recursive: true });
       mkdirSync(at('v/c'));
+      planBesideLostDisk(run, `${inputs} --rebuild-raft`);
       const { status, text } = run(`diagnose ${inputs} --plan-out p.json --rebuild-raft`);
       expect([status, text]).toEqual([
         2,
@@ -195,7 +203,7 @@ describe('with Raft state', () => {
     mkdirSync(at('v/c/log'));
     symlinkSync('c/log', at('v/link'));
     const inputs = `v/a v/b --node ${N3}=v/link`;
-    run(`diagnose ${inputs} --plan-out p.json`);
+    planBesideLostDisk(run, inputs);
     run(`apply p.json ${inputs} --confirm-volume ${N3} --apply --yes`);
     expect(readdirSync(at('v/c/log'))).toContain('bills-r0-s2');
   });
@@ -221,10 +229,6 @@ describe('with Raft state', () => {
       const { at, run } = outage({ hasRaft: true });
       rmSync(at('v/c'), { recursive: true });
       mkdirSync(at('v/c'));
-      // The lost disk may have had the overruns of n1 too, so their seals need a confirmation.
-      const diagnose = `diagnose ${inputs} --plan-out p.json --rebuild-raft`;
-      const trust = run(diagnose).text.match(/--trust-metadata \S+/g) ?? [];
-      run([diagnose, ...trust].join(' '));
       const { status, text } = run(`apply p.json ${inputs} --confirm-volume ${N3} --apply --yes`);
       expect(status, text).toBe(0);
       expect(['log', `ra/${N3}`].filter((path) => !existsSync(at(`v/c/${path}`)))).toEqual([]);
