@@ -175,7 +175,6 @@ describe('with Raft state', () => {
       const { at, run } = outage({ hasRaft: true });
       rmSync(at('v/c'), { recursive: true });
       mkdirSync(at('v/c'));
-      planBesideLostDisk(run, `${inputs} --rebuild-raft`);
       const { status, text } = run(`diagnose ${inputs} --plan-out p.json --rebuild-raft`);
       expect([status, text]).toEqual([
         2,
@@ -229,6 +228,7 @@ describe('with Raft state', () => {
       const { at, run } = outage({ hasRaft: true });
       rmSync(at('v/c'), { recursive: true });
       mkdirSync(at('v/c'));
+      planBesideLostDisk(run, `${inputs} --rebuild-raft`);
       const { status, text } = run(`apply p.json ${inputs} --confirm-volume ${N3} --apply --yes`);
       expect(status, text).toBe(0);
       expect(['log', `ra/${N3}`].filter((path) => !existsSync(at(`v/c/${path}`)))).toEqual([]);
