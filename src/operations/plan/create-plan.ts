@@ -53,7 +53,7 @@ import {
   type RaftRebuild,
 } from './rebuild-raft.js';
 import { withScratch } from './scratch.js';
-import { stageSegments } from './stage-segments.js';
+import { stageSegments, type StagedCluster } from './stage-segments.js';
 import { dropTrustedDoubts } from './staged-repair.js';
 import { surveyHosts, withResurvey } from '../hosts/survey-hosts.js';
 import { DiscardedRecords } from './discarded-records.js';
@@ -285,14 +285,7 @@ async function planSegments(
     const staged = await stageSegments(controller, { ...inputs, ...selection, ...outputs });
     const examination = refine(rough, staged);
     const diagnosis = conclude(disk, survey.request, examination);
-    const trustable = trustableSegments(examination);
-    const open = {
-      openSteps: openSteps(staged)
-        .filter((step) => !step.segments.some((one) => awaited.has(one)))
-        .filter((step) => !(diagnosis.hasOutdatedMetadata && offersPlaceholders(step))),
-      ...trustable,
-      unconfirmedLosses: segmentsToFill(diagnosis, trustable.unconfirmed, choices),
-    };
+    const open = openQuestions(staged, { diagnosis, examination }, awaited, choices);
     const contents = {
       ...planContentsOf(request, survey, staged, { diagnosis, examination }),
       ...planAdvice(request, staged, diagnosis, trusted, open),
@@ -365,4 +358,21 @@ function requireKnownChoices(choices: PlanChoices, { snapshot, cluster }: Examin
 /** The ways on with `--trust-metadata`, for a diagnosis that has no plan. */
 function trustDecisions(examination: Examination): Remedy[] {
   return combineDecisions(openDecisions({ openSteps: [], ...trustableSegments(examination) }));
+}
+
+/** @param awaited the segments that wait for a stray file, and so have no question yet. */
+function openQuestions(
+  staged: StagedCluster,
+  { diagnosis, examination }: { readonly diagnosis: Diagnosis; readonly examination: Examination },
+  awaited: ReadonlySet<string>,
+  choices: PlanChoices,
+) {
+  const trustable = trustableSegments(examination);
+  return {
+    openSteps: openSteps(staged)
+      .filter((step) => !step.segments.some((one) => awaited.has(one)))
+      .filter((step) => !(diagnosis.hasOutdatedMetadata && offersPlaceholders(step))),
+    ...trustable,
+    unconfirmedLosses: segmentsToFill(diagnosis, trustable.unconfirmed, choices),
+  };
 }
